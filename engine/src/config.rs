@@ -1,4 +1,4 @@
-//! The configuration of an engine process. A key that is not here is refused.
+//! The configuration of an engine process. Unknown keys are rejected.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -15,125 +15,132 @@ use crate::door;
 use crate::door::rules::Network;
 use crate::server::Limits;
 
-/// What `sextant engine` needs to know.
+/// The settings of `sextant engine`.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EngineConfig {
-    /// Where SQL clients connect. No default: two engines on a machine need two.
+    /// The listen address for SQL clients. No default, because two engines on one machine need different addresses.
     pub listen: SocketAddr,
-    /// Where `/metrics` and `/health` answer. No default, for the same reason.
+    /// The listen address for `/metrics` and `/health`. No default, because two engines on one machine need different addresses.
     pub http: SocketAddr,
-    /// What a client that is not on this host must know to see running statements at `/activity`. Default: none, and nobody
-    /// else sees them.
+    /// The bearer token that remote clients need to see running statements at `/activity`. Default: none, so only local clients
+    /// see them.
     #[serde(default)]
     pub http_token: Option<String>,
-    /// `host:port` at which clients reach `listen` from elsewhere; the metadata service tells it to whoever looks for
-    /// the writer. Default: `listen`, which is right on one machine.
+    /// The `host:port` at which remote clients reach `listen`. The metadata service reports it to clients that look up the writer.
+    /// Default: `listen`, which is correct on a single machine.
     #[serde(default)]
     pub advertise: Option<String>,
-    /// `host:port` at which others reach `http`. Default: `http`, on the host of `advertise` where it is on all addresses.
+    /// The `host:port` at which other hosts reach `http`. Default: `http`, with the host of `advertise` if `http` listens on all
+    /// addresses.
     #[serde(default)]
     pub advertise_http: Option<String>,
-    /// The volume to open. Default `main`, the one that `sextant dev` makes.
+    /// The volume to open. Default `main`, which `sextant dev` creates.
     #[serde(default = "default_volume")]
     pub volume: String,
-    /// The metadata processes, any or all of them: the leader is found through whichever answers. No default.
+    /// The addresses of some or all metadata processes. The leader is found through any that answers. No default.
     pub meta: Vec<SocketAddr>,
-    /// This engine's name as holder of the writer lease. An engine that comes back under the same name does not wait for
-    /// its own old lease to lapse. No default: two engines of one name would take the lease from each other for ever.
+    /// This engine's name as holder of the writer lease. An engine that restarts under the same name does not wait for its old
+    /// lease to expire. No default, because two engines with the same name would keep taking the lease from each other.
     pub instance: String,
-    /// Promotion tier, 0 to 15: of the engines that wait for the volume, one of the lowest tier gets it next. Default 1, so that
-    /// there is room for one that is preferred.
+    /// The promotion tier, 0 to 15. On failover, a waiting engine of the lowest tier becomes the writer. Default 1, which leaves
+    /// tier 0 for a preferred engine.
     #[serde(default = "default_tier")]
     pub tier: u8,
-    /// Name of the volume's database, for a volume that has another or none. Default: as it is, `postgres` in a new one.
+    /// The name of the volume's database. A database with a different name or no name is renamed. Default: unchanged, and
+    /// `postgres` in a new volume.
     #[serde(default)]
     pub database: Option<String>,
-    /// Page cache, in bytes. Default 256 MiB: enough to show what it does, small enough for a laptop with six storage
-    /// nodes beside it.
+    /// The page cache size, in bytes. Default 256 MiB, which is enough for a trial and fits on a laptop together with six storage
+    /// nodes.
     #[serde(default = "default_cache_bytes")]
     pub cache_bytes: usize,
-    /// The page cache is as large as the load wants it, between this and `cache_bytes`. Default: always `cache_bytes`.
+    /// The minimum page cache size. The cache scales with the load between this and `cache_bytes`. Default: fixed at
+    /// `cache_bytes`.
     #[serde(default)]
     pub cache_bytes_min: Option<usize>,
-    /// Processors that sessions may use at the most. Default: all of the machine.
+    /// The maximum number of processors that sessions may use. Default: all of the machine's.
     #[serde(default)]
     pub processors_max: Option<f64>,
-    /// Sessions may use as many processors as the load wants, between this and `processors_max`. Default: always the most.
+    /// The minimum processor allowance. The allowance scales with the load between this and `processors_max`. Default: fixed at
+    /// the maximum.
     #[serde(default)]
     pub processors_min: Option<f64>,
-    /// After so many seconds without a client the engine rests: it gives memory, connections and the volume back, and keeps its port.
-    /// Default: never.
+    /// Seconds without a client after which the engine pauses. It then releases its memory, connections and volume, but keeps
+    /// listening on its port. Default: never.
     #[serde(default)]
     pub pause_after_s: Option<u64>,
-    /// Seconds that statements may go on when the engine is asked to stop, on a replica transactions, too. Default 5.
+    /// Seconds that running statements (on a replica, also open transactions) get to finish at shutdown. Default 5.
     #[serde(default = "default_drain_s")]
     pub drain_s: u64,
-    /// Where the numbers of the cached pages are kept, from which the cache is warm again after a restart. Default: a file named after
-    /// the instance in `temp_dir`. Empty: nowhere, and the cache begins empty.
+    /// The file that lists the cached pages, used to prewarm the cache after a restart. Default: a file in `temp_dir` named after
+    /// the instance. An empty path disables prewarming.
     #[serde(default)]
     pub cache_list: Option<PathBuf>,
-    /// Pages (8 KiB) of a protection group, used only when the volume is made. Default 1,310,720, the 10 GB of the
-    /// paper; tests take less to see a volume grow.
+    /// The number of 8 KiB pages per protection group, used only when the volume is created. Default 1,310,720, which is the
+    /// Aurora paper's 10 GB. Tests use less to exercise volume growth.
     #[serde(default = "default_pages_per_pg")]
     pub pages_per_pg: u64,
-    /// What the volume's segments are: `full` (six full ones, the default when it is made) or `full-tail` (three full ones and
-    /// three tails). Chosen when the volume is made; another choice for one that exists is refused.
+    /// The volume's segment layout: `full` (six full segments, the default for a new volume) or `full-tail` (three full and three
+    /// tail segments). It is fixed when the volume is created, and a different value for an existing volume is rejected.
     #[serde(default)]
     pub segments: Option<Segments>,
     /// Refuse to start if there is no volume of that name, instead of creating an empty one.
     #[serde(default)]
     pub must_exist: bool,
-    /// The volume's copies lie on storage nodes alone that encrypt their disks. One that exists and is not so is refused.
+    /// Place the volume's segments only on storage nodes that encrypt their disks. An existing volume without this property is
+    /// rejected.
     #[serde(default)]
     pub encrypted: bool,
-    /// The archive of the storage nodes, for sessions that look back (`sextant.as_of`). Default: none, and they cannot.
+    /// The storage nodes' archive, needed for time travel queries (`sextant.as_of`). Default: none, which disables them.
     #[serde(default)]
     pub archive: Option<String>,
-    /// Where sorts and hashes that exceed `work_mem` write. Default: the system's directory for temporary files. Its files
-    /// have no names and go with the statement; a local disk, for it need not outlive anything.
+    /// The directory where sorts and hashes spill when they exceed `work_mem`. Default: the system's temporary directory. The
+    /// files are anonymous and are removed when the statement ends, so a local disk is enough.
     #[serde(default = "std::env::temp_dir")]
     pub temp_dir: PathBuf,
-    /// SQL sessions at a time. Default 1000: a session costs some 20 KiB, and a pool in front of more is faster.
+    /// The maximum number of concurrent SQL sessions. Default 1000. A session costs about 20 KiB, and beyond that number a
+    /// connection pool is faster.
     #[serde(default = "default_connections_max")]
     pub connections_max: usize,
-    /// Statements that take so many milliseconds are logged, with where their time went: the default of a session's
-    /// `log_min_duration_statement`. Default: none are.
+    /// Log statements that take at least this many milliseconds, with a breakdown of their time. It is the default for a session's
+    /// `log_min_duration_statement`. Default: off.
     #[serde(default)]
     pub log_min_duration_ms: Option<u64>,
-    /// Of these, how many only superusers get. Default 3.
+    /// The number of connections out of `connections_max` that are reserved for superusers. Default 3.
     #[serde(default = "default_reserved")]
     pub superuser_reserved_connections: usize,
-    /// Who may come from where, as in PostgreSQL's pg_hba.conf. Default: none, and everybody is let in until a superuser has a
-    /// password.
+    /// The client authentication rules, in the format of PostgreSQL's pg_hba.conf. Default: none, so every client is accepted
+    /// until a superuser has a password.
     #[serde(default)]
     pub hba_file: Option<PathBuf>,
-    /// The certificate for clients, in PEM, with `ssl_key_file`. Default: none, and no TLS.
+    /// The server's TLS certificate for SQL clients, in PEM. Requires `ssl_key_file`. Default: none, which disables TLS.
     #[serde(default)]
     pub ssl_cert_file: Option<PathBuf>,
-    /// Its key.
+    /// The private key for `ssl_cert_file`.
     #[serde(default)]
     pub ssl_key_file: Option<PathBuf>,
-    /// Authorities that clients' certificates may come from. Default: none, and clients need no certificate.
+    /// The certificate authorities trusted for client certificates. Default: none, and clients need no certificate.
     #[serde(default)]
     pub ssl_ca_file: Option<PathBuf>,
-    /// Certificates of theirs that were revoked.
+    /// The certificate revocation list for client certificates.
     #[serde(default)]
     pub ssl_crl_file: Option<PathBuf>,
-    /// What the first superuser gets when no superuser has a password.
+    /// The password verifier to set for the first superuser if no superuser has a password.
     #[serde(skip)]
     pub superuser_password: Option<Verifier>,
     /// Seconds that a client has to log in. Default 60.
     #[serde(default = "default_login_s")]
     pub authentication_timeout_s: u64,
-    /// Networks of proxies that say by the PROXY protocol, version 2, whom they speak for. Default: none, and nobody is believed.
+    /// The networks of trusted proxies, which report the client's address with the PROXY protocol, version 2. Default: none, so no
+    /// proxy is trusted.
     #[serde(default)]
     pub proxy_protocol_networks: Vec<Network>,
-    /// Which statements the audit trail is told of: see [`Classes`]. Default: those about roles, rights and settings.
+    /// The statement classes to audit: see [`Classes`]. Default: changes to roles, privileges and settings.
     #[serde(default)]
     pub audit: Classes,
-    /// Longest message of a client, in bytes. Default 64 MiB: above any reasonable statement or COPY chunk; it bounds what
-    /// one connection can make the engine hold.
+    /// The maximum size of a client message, in bytes, which limits the memory that one connection can hold. Default 64 MiB, more
+    /// than any reasonable statement or COPY chunk.
     #[serde(default = "default_message_bytes_max")]
     pub message_bytes_max: usize,
 }
@@ -175,7 +182,7 @@ fn default_message_bytes_max() -> usize {
 }
 
 impl EngineConfig {
-    /// A configuration with every default, for what has none.
+    /// Creates a configuration from the required settings, with defaults for all others.
     #[must_use]
     pub fn new(
         listen: SocketAddr,
@@ -223,13 +230,13 @@ impl EngineConfig {
         }
     }
 
-    /// Where clients reach this engine.
+    /// Returns the `host:port` at which clients reach this engine.
     #[must_use]
     pub fn advertised(&self) -> String {
         self.advertise.clone().unwrap_or_else(|| self.listen.to_string())
     }
 
-    /// Where others reach /metrics and /health.
+    /// Returns the `host:port` at which other hosts reach `/metrics` and `/health`.
     #[must_use]
     pub fn advertised_http(&self) -> String {
         let beside = self.advertise.as_ref().filter(|_| self.http.ip().is_unspecified());
@@ -239,7 +246,7 @@ impl EngineConfig {
         self.advertise_http.clone().unwrap_or_else(told)
     }
 
-    /// Where the numbers of the cached pages are kept, if they are.
+    /// Returns the path of the prewarm file, or `None` if prewarming is disabled.
     #[must_use]
     pub fn cache_list(&self) -> Option<PathBuf> {
         let in_name = |c: char| if c.is_ascii_alphanumeric() || "-_.".contains(c) { c } else { '_' };
@@ -248,19 +255,19 @@ impl EngineConfig {
         (!file.as_os_str().is_empty()).then_some(file)
     }
 
-    /// How this engine stands among others that wait for the volume.
+    /// Returns this engine's promotion priority among the engines that wait for the volume.
     #[must_use]
     pub fn candidacy(&self) -> Candidacy {
         Candidacy::waiting(self.tier, self.cache_bytes as u64)
     }
 
-    /// The shape of a volume that is made by this engine.
+    /// Returns the geometry for a volume that this engine creates.
     #[must_use]
     pub fn geometry(&self) -> Geometry {
         Geometry { pages_per_pg: self.pages_per_pg }
     }
 
-    /// What clients may take.
+    /// Returns the limits on client connections.
     #[must_use]
     pub fn limits(&self) -> Limits {
         Limits {
@@ -273,7 +280,7 @@ impl EngineConfig {
         }
     }
 
-    /// Where the door's rules and certificates are.
+    /// Returns the paths of the authentication rules and the TLS files.
     #[must_use]
     pub fn door_files(&self) -> door::Files {
         let pair = self.ssl_cert_file.clone().zip(self.ssl_key_file.clone());
@@ -286,13 +293,13 @@ impl EngineConfig {
         door::Files { rules: self.hba_file.clone(), tls }
     }
 
-    /// What the types cannot say; the answer names the key.
+    /// Validates the settings beyond what their types enforce.
     ///
     /// # Errors
-    /// A sentence for a person.
+    /// A message that names the invalid key.
     pub fn check(&self) -> Result<(), String> {
         if !self.temp_dir.is_dir() {
-            return Err(format!("`temp_dir` is no directory: {}", self.temp_dir.display()));
+            return Err(format!("`temp_dir` is not a directory: {}", self.temp_dir.display()));
         }
         if self.meta.is_empty() {
             return Err("`meta` names no metadata process; it needs at least one address".to_owned());
@@ -301,7 +308,7 @@ impl EngineConfig {
             return Err("`instance` is empty; the lease needs a holder's name".to_owned());
         }
         if self.tier > TIER_MAX {
-            return Err(format!("`tier` is {}; it is 0, which comes first, to {TIER_MAX}", self.tier));
+            return Err(format!("`tier` is {}; it must be between 0 (highest priority) and {TIER_MAX}", self.tier));
         }
         if self.database.as_ref().is_some_and(|name| name.is_empty() || name.len() > 63) {
             return Err("`database` must have 1 to 63 bytes".to_owned());
@@ -320,10 +327,10 @@ impl EngineConfig {
         }
         let most = self.processors_max.unwrap_or(f64::INFINITY);
         if [self.processors_max, self.processors_min].iter().flatten().any(|n| !(0.1..=most).contains(n)) {
-            return Err("`processors_min` and `processors_max` are 0.1 at least, and the first is not above the second".to_owned());
+            return Err("`processors_min` and `processors_max` must be at least 0.1, and the minimum must not exceed the maximum".to_owned());
         }
         if self.pause_after_s == Some(0) {
-            return Err("`pause_after_s` is 0: an engine that rests at once serves nobody. Leave it out for one that never does".to_owned());
+            return Err("`pause_after_s` is 0: the engine would pause immediately. Omit the key to disable pausing".to_owned());
         }
         if self.pages_per_pg == 0 || self.connections_max == 0 {
             return Err("`pages_per_pg` and `connections_max` must be above 0".to_owned());
@@ -335,11 +342,11 @@ impl EngineConfig {
         }
         if self.ssl_ca_file.is_some() && self.ssl_cert_file.is_none() {
             return Err(
-                "`ssl_ca_file` is of use with `ssl_cert_file` alone: there is no TLS without it".to_owned()
+                "`ssl_ca_file` requires `ssl_cert_file`, without which TLS is disabled".to_owned()
             );
         }
         if self.ssl_crl_file.is_some() && self.ssl_ca_file.is_none() {
-            return Err("`ssl_crl_file` is of use with `ssl_ca_file` alone".to_owned());
+            return Err("`ssl_crl_file` requires `ssl_ca_file`".to_owned());
         }
         if !(1..=600).contains(&self.authentication_timeout_s) {
             return Err("`authentication_timeout_s` must be 1 to 600".to_owned());

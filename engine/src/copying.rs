@@ -1,4 +1,4 @@
-//! A restored volume gets every page itself, in the background: from then on it needs the archive that it came from no more.
+//! Copies all pages of a restored volume from the archive in the background, so that the volume no longer depends on that archive.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -10,25 +10,25 @@ use sextant_redo::PageId;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-/// Pages on their way at once: an archive in a cloud takes long for each.
+/// The number of concurrent copy tasks, which hide the latency of a cloud object store.
 const LANES: usize = 8;
-/// Pages between two pauses of a lane.
+/// The number of pages that a copy task handles between pauses.
 const STEP: u64 = 32;
-/// Before a page is tried again.
+/// The delay before a failed copy is retried.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Copies what is to be copied; `copies` is true while it does. Never ends.
+/// Copies the pages that exist only in the origin's archive. `copies` is true while copying is in progress. Never returns.
 pub(crate) async fn copy_origin(pool: Arc<BufferPool>, copies: &AtomicBool) {
     if pool.store().copies_origin() {
         copies.store(true, Relaxed);
         let began = Instant::now();
-        tracing::info!("pages that are in the archive alone are copied in the background");
+        tracing::info!("copying pages from the archive in the background");
         let next = Arc::new(AtomicU64::new(0));
         let mut lanes = JoinSet::new();
         (0..LANES).for_each(|_| _ = lanes.spawn(lane(Arc::clone(&pool), Arc::clone(&next))));
         while lanes.join_next().await.is_some() {}
         while let Err(error) = finish(&pool).await {
-            tracing::warn!(%error, "all pages are copied, and it could not be noted; trying again");
+            tracing::warn!(%error, "could not record that all pages are copied; retrying");
             sleep(RETRY).await;
         }
         tracing::info!(
@@ -40,7 +40,7 @@ pub(crate) async fn copy_origin(pool: Arc<BufferPool>, copies: &AtomicBool) {
     std::future::pending().await
 }
 
-/// Copies the next pages in turn until there are none. Rests as long as it works: statements come first.
+/// Copies ranges of pages until none are left. It sleeps for as long as it works, to leave capacity for statements.
 async fn lane(pool: Arc<BufferPool>, next: Arc<AtomicU64>) {
     let mut is_said = false;
     loop {
@@ -54,7 +54,7 @@ async fn lane(pool: Arc<BufferPool>, next: Arc<AtomicU64>) {
                 }
                 Err(error) => {
                     if !std::mem::replace(&mut is_said, true) {
-                        tracing::warn!(%error, "pages cannot be copied from the archive now; trying on");
+                        tracing::warn!(%error, "could not copy pages from the archive; retrying");
                     }
                     sleep(RETRY).await;
                 }
@@ -66,7 +66,7 @@ async fn lane(pool: Arc<BufferPool>, next: Arc<AtomicU64>) {
     }
 }
 
-/// Everything that was copied is durable before anybody relies on it.
+/// Waits until all copied pages are durable, then removes the volume's reference to its origin.
 async fn finish(pool: &BufferPool) -> Result<(), StorageError> {
     let store = pool.store();
     store.durable(store.last()).await?;

@@ -1,7 +1,7 @@
-//! An engine's front over one open volume: database, SQL port, `/health`, and the end of it all.
+//! Serves one open volume: opens the database, accepts SQL connections, reports `/health` and shuts down.
 //!
-//! What must hold: once the volume is lost nothing is acknowledged any more, every session is told (57P01) and the process
-//! ends; when the engine is asked to stop, statements that run may finish within `drain_s`.
+//! Invariants: once the volume is lost, nothing more is acknowledged, every session gets error 57P01, and the process exits. On a
+//! requested shutdown, running statements may finish within `drain_s`.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -34,19 +34,19 @@ use crate::server::activity::Shown;
 use crate::session::End;
 use crate::warmth::{self, Warmth};
 
-/// How long open transactions may go on when another engine is to write.
+/// How long open transactions may continue during a switchover.
 const HAND_OVER: Duration = Duration::from_secs(1);
-/// The phase in which they do.
+/// The phase reported during a switchover.
 const HANDING_OVER: &str = "handing over";
-/// Nobody uses the engine, and it is about to rest; then it does.
+/// The phases of an idle engine that is about to pause, and that has paused.
 const PAUSING: &str = "pausing";
 const PAUSED: &str = "paused";
-/// How long sessions may take to say goodbye once they must.
+/// How long sessions get to send their final error and close.
 const GOODBYE: Duration = Duration::from_secs(2);
 
-/// A volume as it is described in `/health`.
+/// A source of the volume details shown in `/health`.
 pub trait Describe: Send + Sync {
-    /// Facts about the volume.
+    /// Returns the volume's details as JSON.
     fn describe(&self) -> Value;
 }
 
@@ -61,7 +61,7 @@ struct Open {
     tier: u8,
     store: Arc<dyn LogStore>,
     volume: Arc<dyn Describe>,
-    /// What replicas get; none on a replica.
+    /// The log source for replicas. It is `None` on a replica.
     source: Option<Arc<Source>>,
 }
 
@@ -76,11 +76,11 @@ impl State {
     }
 }
 
-/// What `/health` tells, and the door of whatever is served. Cheap to clone.
+/// The engine's shared status for `/health`, together with its authenticator and autoscaler. Cheap to clone.
 #[derive(Clone)]
 pub struct Probe {
     state: Arc<Mutex<State>>,
-    /// While the volume follows one in another region.
+    /// The cross-region replication status, set while the volume follows another region.
     region: Arc<Mutex<Region>>,
     door: Arc<Door>,
     capacity: Arc<Capacity>,
@@ -89,11 +89,11 @@ pub struct Probe {
 #[derive(Default)]
 struct Region {
     shown: Option<RegionShown>,
-    /// What replicas get of the log that is taken.
+    /// The source that relays the other region's log to replicas.
     source: Option<Arc<Source>>,
 }
 
-/// Takes back, when dropped, that the engine rests.
+/// A guard that reports the engine as paused until it is dropped.
 pub(crate) struct Rests(Arc<Mutex<State>>);
 
 impl Drop for Rests {
@@ -102,7 +102,7 @@ impl Drop for Rests {
     }
 }
 
-/// Takes back, when dropped, what was said of another region.
+/// A guard that clears part of the cross-region status when it is dropped.
 pub(crate) struct Said(Arc<Mutex<Region>>, fn(&mut Region));
 
 impl Drop for Said {
@@ -112,64 +112,64 @@ impl Drop for Said {
 }
 
 impl Probe {
-    /// The engine waits for its volume, and will serve it behind a plain door.
+    /// Creates the status of an engine that is waiting for its volume and has no authentication rules or TLS.
     #[must_use]
     pub fn opening() -> Probe {
         Probe::behind(Door::plain())
     }
 
-    /// The same behind a door of its own, for an engine as large as its cache.
+    /// Like [`Probe::opening`], but with the given authenticator. Autoscaling is off.
     #[must_use]
     pub fn behind(door: Arc<Door>) -> Probe {
         Probe::of(door, Capacity::unbounded())
     }
 
-    /// The same for an engine whose size is known.
+    /// Creates the status with the given authenticator and autoscaler.
     pub(crate) fn of(door: Arc<Door>, capacity: Arc<Capacity>) -> Probe {
         let state = Arc::new(Mutex::new(State::opening()));
         Probe { state, region: Arc::default(), door, capacity }
     }
 
-    /// What the engine takes of its machine.
+    /// Returns the engine's autoscaler.
     pub(crate) fn capacity(&self) -> &Arc<Capacity> {
         &self.capacity
     }
 
-    /// The engine rests, until what is returned is dropped.
+    /// Reports the engine as paused until the returned guard is dropped.
     pub(crate) fn rests(&self) -> Rests {
         *self.state.lock() = State { phase: PAUSED, open: None };
         Rests(Arc::clone(&self.state))
     }
 
-    /// Whether [`serve`] ended because nobody uses the engine.
+    /// Whether [`serve`] returned because the engine is idle and should pause.
     pub(crate) fn is_to_rest(&self) -> bool {
         self.state.lock().phase == PAUSING
     }
 
-    /// Who may come in.
+    /// Returns the authenticator.
     pub(crate) fn door(&self) -> Arc<Door> {
         Arc::clone(&self.door)
     }
 
-    /// What replicas get here; `None` while this engine writes no volume.
+    /// Returns the log source for replicas, or `None` while this engine is not writing a volume.
     pub(crate) fn source(&self) -> Option<Arc<Source>> {
         let written = self.state.lock().open.as_ref().and_then(|open| open.source.clone());
         written.or_else(|| self.region.lock().source.clone())
     }
 
-    /// The volume follows one in another region.
+    /// Publishes the cross-region replication status until the returned guard is dropped.
     pub(crate) fn show_region(&self, shown: &RegionShown) -> Said {
         self.region.lock().shown = Some(shown.clone());
         Said(Arc::clone(&self.region), |region| region.shown = None)
     }
 
-    /// Replicas get the log that is taken from there.
+    /// Offers the other region's log to replicas until the returned guard is dropped.
     pub(crate) fn pass_on(&self, source: &Arc<Source>) -> Said {
         self.region.lock().source = Some(Arc::clone(source));
         Said(Arc::clone(&self.region), |region| region.source = None)
     }
 
-    /// The engine serves reads over what another one writes.
+    /// Reports that the engine is serving as a read replica.
     pub(crate) fn replica(
         &self,
         server: &Arc<Server>,
@@ -182,7 +182,7 @@ impl Probe {
         *self.state.lock() = State { phase: "replica", open: Some(open) };
     }
 
-    /// It is to leave: transactions that are open may go on for so long.
+    /// Starts a graceful shutdown, giving open transactions up to `drain` to finish.
     pub(crate) async fn leave(&self, drain: Duration) {
         let server = {
             let mut state = self.state.lock();
@@ -190,13 +190,13 @@ impl Probe {
             state.open.as_ref().map(|open| Arc::clone(&open.server))
         };
         let Some(server) = server else { return };
-        tracing::info!(connections = server.connections(), "leaving: sessions end with their transactions");
+        tracing::info!(connections = server.connections(), "shutting down: sessions end when their transactions finish");
         if !server.end(End::Leave, drain).await {
-            tracing::warn!(connections = server.connections(), "transactions are still open: they are ended");
+            tracing::warn!(connections = server.connections(), "drain timeout expired; aborting open transactions");
         }
     }
 
-    /// It does so no longer.
+    /// Reports that the engine is no longer serving as a read replica.
     pub(crate) fn no_replica(&self) {
         *self.state.lock() = State::opening();
     }
@@ -205,7 +205,7 @@ impl Probe {
         self.state.lock().phase = phase;
     }
 
-    /// Whether [`serve`] ended because another engine is to write. Then this one waits for its volume again.
+    /// Whether [`serve`] returned because of a switchover. If so, resets the status to waiting for the volume.
     pub(crate) fn opens_again(&self) -> bool {
         let mut state = self.state.lock();
         let is_handed_over = state.phase == HANDING_OVER;
@@ -215,15 +215,16 @@ impl Probe {
         is_handed_over
     }
 
-    /// What every session does now; nothing while no volume is open.
+    /// Returns the current activity of each session, or nothing while no volume is open.
     #[must_use]
     pub fn activity(&self) -> Vec<Shown> {
         let server = self.state.lock().open.as_ref().map(|open| Arc::clone(&open.server));
         server.map(|server| server.activity()).unwrap_or_default()
     }
 
-    /// The answer of now. `ok` is true while SQL is served, or would be if a client came; `problem` says why commits wait, if they do: reads go on then, and
-    /// another engine could not do better.
+    /// Returns the current `/health` response. `ok` is true while the engine serves SQL as the writer, or is paused and would
+    /// resume for a client. `problem` explains why commits are stalled, if they are. Reads continue in that case, and a failover
+    /// would not help.
     #[must_use]
     pub fn health(&self) -> Health {
         let (region, replicas) = {
@@ -263,7 +264,8 @@ impl Probe {
     }
 }
 
-/// The session whose transaction or statement has been open for longest, without what it runs: that is for `/activity`.
+/// Returns the session with the oldest open transaction or statement. The query text is omitted, because only `/activity` may show
+/// it.
 fn oldest_transaction(server: &Server) -> Option<Value> {
     let age = |shown: &Shown| shown.transaction_s.unwrap_or_default();
     let open = server.activity().into_iter().filter(|shown| shown.transaction_s.is_some());
@@ -273,7 +275,7 @@ fn oldest_transaction(server: &Server) -> Option<Value> {
     Some(shown)
 }
 
-/// The first stored definitions that could not be loaded. The causes may quote literals, so only the log and SQL show them.
+/// Lists the first stored definitions that could not be loaded. The causes may quote literals, so only the log and SQL show them.
 fn broken_definitions(server: &Server) -> Value {
     const LISTED_MAX: usize = 100;
     let first = server.database().broken_definitions().into_iter().take(LISTED_MAX);
@@ -282,7 +284,7 @@ fn broken_definitions(server: &Server) -> Value {
         .collect()
 }
 
-/// Why an engine serves no longer.
+/// The reason why an engine stopped serving.
 enum Ended {
     Asked,
     HandsOver,
@@ -290,11 +292,12 @@ enum Ended {
     Lost(VolumeError),
 }
 
-/// Serves SQL from `store` on `listener` until `shutdown`, until another engine is to write, or until the volume is lost. `volume` is shown in `/health`.
+/// Serves SQL from `store` on `listener` until `shutdown`, a switchover, or the loss of the volume. `volume` is shown in
+/// `/health`.
 ///
 /// # Errors
-/// [`EngineError::Database`] when the volume holds no database that can be opened, [`EngineError::Threads`] when there is no thread
-/// for sessions, [`EngineError::Fenced`] and [`EngineError::Lost`] when the volume is no longer this engine's.
+/// [`EngineError::Database`] if the volume has no database that can be opened, [`EngineError::Threads`] if the session threads
+/// cannot be started, and [`EngineError::Fenced`] or [`EngineError::Lost`] if this engine no longer owns the volume.
 pub async fn serve(
     config: &EngineConfig,
     store: Arc<dyn LogStore>,
@@ -306,7 +309,7 @@ pub async fn serve(
     serve_new(config, store, volume, Acceptor::new(listener), probe, shutdown).await
 }
 
-/// The same for who has a port already.
+/// Like [`serve`], but with an existing `Acceptor`.
 pub(crate) async fn serve_new(
     config: &EngineConfig,
     store: Arc<dyn LogStore>,
@@ -320,7 +323,7 @@ pub(crate) async fn serve_new(
     serve_over(config, pool, volume, port, probe, shutdown).await
 }
 
-/// The same over a page cache that there is.
+/// Like `serve_new`, but with an existing page cache.
 pub(crate) async fn serve_over(
     config: &EngineConfig,
     pool: Arc<BufferPool>,
@@ -337,7 +340,7 @@ pub(crate) async fn serve_over(
     if let Some(password) = &config.superuser_password
         && sextant_sql::set_first_password(&database, password).await?
     {
-        tracing::info!("the superuser has a password now, and clients are asked for theirs");
+        tracing::info!("superuser password set; clients must now authenticate");
         probe
             .door
             .trail()
@@ -359,7 +362,7 @@ pub(crate) async fn serve_over(
     let copies = AtomicBool::new(false);
     let is_needed =
         || copies.load(Relaxed) || source.as_ref().is_some_and(|source| !source.replicas().is_empty());
-    // The port is open until the sessions have ended: whoever comes meanwhile is told.
+    // The port stays open until the sessions have ended, so that new clients get an error message.
     let ended = tokio::select! {
         () = Arc::clone(&server).accept_from(&mut port) => Ended::Asked,
         () = warmth::tend(warmth.as_ref()) => Ended::Asked,
@@ -381,7 +384,7 @@ pub(crate) async fn serve_over(
     tokio::join!(end(ended, (&server, drain), probe), note_pages).0
 }
 
-/// Ends the sessions as befits the reason.
+/// Ends the sessions in the way that the stop reason requires.
 async fn end(ended: Ended, (server, drain): (&Server, Duration), probe: &Probe) -> Result<(), EngineError> {
     match ended {
         Ended::Asked => {
@@ -390,7 +393,7 @@ async fn end(ended: Ended, (server, drain): (&Server, Duration), probe: &Probe) 
             Ok(())
         }
         Ended::Rests => {
-            // Nobody is connected.
+            // No client is connected.
             *probe.state.lock() = State { phase: PAUSING, open: None };
             Ok(())
         }
@@ -407,8 +410,8 @@ async fn end(ended: Ended, (server, drain): (&Server, Duration), probe: &Probe) 
     }
 }
 
-/// Makes sure that there is a database of the name that the operator wants: the only one gets it, beside others it is made. Says when the
-/// only one has none.
+/// Ensures that a database with the configured name exists, by renaming the only database or, if there are several, creating it.
+/// Warns if the only database has no name.
 async fn name(database: &Arc<Database>, wanted: Option<&str>) -> Result<(), EngineError> {
     let view = database.catalog.view(None);
     if view.has_several_databases() {
@@ -434,11 +437,11 @@ async fn name(database: &Arc<Database>, wanted: Option<&str>) -> Result<(), Engi
     Ok(())
 }
 
-/// Lets statements that run finish, for so long at the most.
+/// Lets running statements finish for up to `drain`, then stops them.
 async fn stop(server: &Server, drain: Duration) {
     tracing::info!(connections = server.connections(), "stopping: sessions end when their statement does");
     if !server.end(End::Drain, drain).await {
-        tracing::warn!(connections = server.connections(), "statements still run: they are stopped");
+        tracing::warn!(connections = server.connections(), "drain timeout expired; cancelling running statements");
         server.end(End::Stop, GOODBYE).await;
     }
 }
@@ -446,7 +449,7 @@ async fn stop(server: &Server, drain: Duration) {
 async fn hand_over(server: &Server) {
     tracing::info!(
         connections = server.connections(),
-        "another engine is to write: open transactions may end"
+        "switchover requested; waiting for open transactions to finish"
     );
     if !server.end(End::HandOver, HAND_OVER).await {
         tracing::warn!(

@@ -1,4 +1,4 @@
-//! The engine's HTTP: `/metrics`, `/health`, and `/activity`, which shows what every session runs, as JSON.
+//! The engine's HTTP endpoints: `/metrics`, `/health`, and `/activity`, which shows each session's current statement as JSON.
 
 use std::net::SocketAddr;
 
@@ -12,7 +12,7 @@ use sextant_node::http::{self, Caller};
 
 use crate::front::Probe;
 
-/// Serves them at `listen`. Whoever is not on this host needs `token` to see statements.
+/// Serves the endpoints at `listen`. Remote clients need `token` to see statements.
 pub(crate) async fn serve(listen: SocketAddr, probe: &Probe, token: Option<String>) -> std::io::Result<()> {
     let access = Access::new(token);
     let routes = Router::new().route("/activity", get(activity)).with_state((probe.clone(), access.clone()));

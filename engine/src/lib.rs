@@ -1,14 +1,14 @@
-//! The compute node: SQL, transactions and indexes over a volume; it keeps no data of its own.
+//! The compute node: SQL, transactions and indexes over a volume. It stores no data of its own.
 //!
-//! | crate | modules | idea |
+//! | crate | modules | purpose |
 //! | --- | --- | --- |
-//! | `sextant-pages` | [`buffer`], [`mtr`], [`space`], [`btree`] | synchronous, latched steps over resident pages; a step that misses a page says so, latches nothing, and is redone once the page is there |
-//! | `sextant-values` | [`types`] | PostgreSQL's types: text and binary forms, order, rows |
-//! | `sextant-tables` | [`txn`], [`table`], [`spill`] | versioned rows, a snapshot is an LSN, row locks that wait |
-//! | `sextant-sql` | [`catalog`], [`sql`] | PostgreSQL's grammar and errors; binder, planner and executor of our own |
-//! | this one | [`wire`], [`session`], [`server`], [`door`], [`audit`], [`front`], [`run`], `replica`, `region`, `warmth`, `capacity`, `rest` | the wire protocol; who is let in, and who changed what; transaction blocks, prepared statements, portals, COPY; the process; read replicas; copies in other regions; caches that outlive a restart; memory and processors as the load wants them; an engine that nobody uses rests |
+//! | `sextant-pages` | [`buffer`], [`mtr`], [`space`], [`btree`] | synchronous, latched steps over cached pages; on a cache miss a step releases its latches and is retried after the fetch |
+//! | `sextant-values` | [`types`] | PostgreSQL's types: text and binary formats, ordering, rows |
+//! | `sextant-tables` | [`txn`], [`table`], [`spill`] | row versions, snapshots as LSNs, blocking row locks |
+//! | `sextant-sql` | [`catalog`], [`sql`] | PostgreSQL's grammar and errors; Sextant's own binder, planner and executor |
+//! | this one | [`wire`], [`session`], [`server`], [`door`], [`audit`], [`front`], [`run`], `replica`, `region`, `warmth`, `capacity`, `rest` | the wire protocol; transaction blocks, prepared statements, portals and COPY; authentication; auditing; the process; read replicas; cross-region replication; cache prewarming; autoscaling; auto-pause |
 //!
-//! A crate knows those above it in this table, and the compiler keeps it so.
+//! A crate may depend only on those above it in this table.
 
 pub mod audit;
 mod capacity;

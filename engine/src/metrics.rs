@@ -1,10 +1,10 @@
-//! What an engine shows of itself, and what it shows before it has a volume.
+//! The engine's process-level metrics, which exist even before a volume is open.
 
 use std::sync::LazyLock;
 
 use prometheus::{Gauge, IntGauge, register_gauge, register_int_gauge};
 
-/// Whether this engine serves its volume.
+/// Whether this engine is the writer of its volume.
 pub(crate) static WRITER: LazyLock<IntGauge> = LazyLock::new(|| {
     register_int_gauge!(
         "sextant_engine_writer",
@@ -13,25 +13,25 @@ pub(crate) static WRITER: LazyLock<IntGauge> = LazyLock::new(|| {
     .expect("registered once")
 });
 
-/// How far a replica is behind.
+/// The replica's lag behind the writer.
 pub(crate) static REPLICA_LAG: LazyLock<Gauge> = LazyLock::new(|| {
     register_gauge!(
         "sextant_engine_replica_lag_seconds",
-        "How old what this replica shows is; 0 on an engine that writes or waits"
+        "Replication lag of this replica; 0 on a writer or standby"
     )
     .expect("registered once")
 });
 
-/// How far a copy of another region's volume is behind.
+/// The lag of cross-region replication.
 pub(crate) static REGION_LAG: LazyLock<Gauge> = LazyLock::new(|| {
     register_gauge!(
         "sextant_engine_region_lag_seconds",
-        "How old what this region has of the one that its volume follows is; 0 where the volume follows none"
+        "Cross-region replication lag; 0 if the volume does not follow another region"
     )
     .expect("registered once")
 });
 
-/// Shows the engine's metrics from its start on: a standby's are zero, not missing.
+/// Registers the engine's metrics at startup, so that a standby exports zeros instead of omitting them.
 pub(crate) fn register() {
     LazyLock::force(&WRITER);
     LazyLock::force(&REPLICA_LAG);

@@ -1,4 +1,5 @@
-//! The database as it was: one for all sessions that look at the same point, over pages from the archive. It goes with the last of them.
+//! Time travel (`sextant.as_of`): opens the database at a past point, with pages from the archive. Sessions that use the same
+//! point share one instance, which is dropped with the last of them.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -15,20 +16,20 @@ use tokio::sync::Mutex;
 
 use crate::config::EngineConfig;
 
-/// Part of the engine's page cache that each point gets, one in so many bytes; on top of it.
+/// Each past point gets an additional cache of `1 / CACHE_SHARE` of the engine's page cache size.
 const CACHE_SHARE: usize = 8;
-/// Points at a time.
+/// The maximum number of past points open at once.
 const POINTS_MAX: usize = 16;
 
-/// Seconds from 1970 to 2000, from which SQL counts.
+/// The seconds from the Unix epoch (1970) to PostgreSQL's epoch (2000).
 pub(crate) const EPOCH: i64 = 946_684_800;
 const IO_ERROR: &str = "58030";
 const INSUFFICIENT_RESOURCES: &str = "53000";
 
-/// A point in the log of this volume, or of one that it descends from.
+/// A log position in this volume or in one of its ancestors.
 type Point = ((ClusterId, VolumeId), Lsn);
 
-/// The open points of one volume's past.
+/// The past versions of one volume's database that are currently open.
 pub(crate) struct Pasts {
     archive: Option<String>,
     meta: MetaClient,
@@ -40,7 +41,7 @@ pub(crate) struct Pasts {
 }
 
 impl Pasts {
-    /// Those of this volume.
+    /// Creates an empty set for the volume `of`.
     pub(crate) fn new(config: &EngineConfig, of: (ClusterId, VolumeId)) -> Arc<Pasts> {
         Arc::new(Pasts {
             archive: config.archive.clone(),
@@ -53,7 +54,7 @@ impl Pasts {
         })
     }
 
-    /// The database as it was at a time (Unix time in microseconds).
+    /// Returns the database as of `micros` (Unix time in microseconds).
     pub(crate) async fn at(&self, micros: u64) -> SqlResult<Arc<Database>> {
         let Some(archive) = &self.archive else {
             return Err(SqlError::unsupported("sextant.as_of on this engine")
@@ -67,9 +68,9 @@ impl Pasts {
             return Ok(known);
         }
         if open.len() >= POINTS_MAX {
-            let message = format!("sessions look at {POINTS_MAX} points of the past already");
+            let message = format!("too many different sextant.as_of times in use (the maximum is {POINTS_MAX})");
             return Err(SqlError::new(INSUFFICIENT_RESOURCES, message)
-                .hint("End some of them, or use one of their times."));
+                .hint("End some of those sessions, or use the same time as one of them."));
         }
         let (cluster, volume) = of;
         let origin = Origin { archive, cluster, volume, lsn, copying: Copying::OnWrite };
@@ -96,7 +97,7 @@ fn unseen(error: PointError) -> SqlError {
     }
 }
 
-/// A second of Unix time in words, UTC.
+/// Formats a Unix time in seconds as a UTC timestamp.
 fn time(second: u32) -> String {
     let at = Datum::TimestampTz((i64::from(second) - EPOCH) * 1_000_000);
     text_of(&at, SqlType::TIMESTAMPTZ, &Formatting::default())

@@ -1,5 +1,5 @@
-//! The port for SQL clients. It is open while there is a database behind it, so that clients with several hosts go on to the next
-//! where there is none; and while the engine rests, for a client is what it waits for.
+//! The listening socket for SQL clients. It is closed while no database is served, so that multi-host clients try their next host.
+//! It stays open while the engine is paused, because a new client resumes the engine.
 
 use std::future::poll_fn;
 use std::net::SocketAddr;
@@ -14,17 +14,17 @@ use tokio::net::{TcpListener, TcpStream};
 use crate::config::EngineConfig;
 use crate::rest;
 
-/// Connections that have said nothing yet, while the engine rests. The oldest makes room for the next.
+/// The maximum number of connections that have sent nothing yet while the engine is paused. The oldest is dropped first.
 const SILENT_MAX: usize = 64;
 
-/// See the module.
+/// The SQL port and its open or closed state.
 #[derive(Debug)]
 pub(crate) struct Port {
     listen: SocketAddr,
-    /// The engine may rest.
+    /// Whether auto-pause is enabled.
     rests: bool,
     state: Mutex<State>,
-    /// When a client ended the rest that is not over yet.
+    /// When a client woke the engine, while the resume is still in progress.
     woken: Mutex<Option<Instant>>,
 }
 
@@ -32,9 +32,9 @@ pub(crate) struct Port {
 enum State {
     #[default]
     Closed,
-    /// Somebody has it open. This keeps it so beyond that.
+    /// A server is accepting on the port. This duplicate handle can keep it open after the server stops.
     Served(std::net::TcpListener),
-    /// These wait behind it.
+    /// The port is open without a server, and these connections are waiting.
     Waiting(std::net::TcpListener, Vec<(TcpStream, SocketAddr)>),
 }
 
@@ -44,7 +44,7 @@ impl Port {
         Port { listen: config.listen, rests, state: Mutex::default(), woken: Mutex::default() }
     }
 
-    /// Finds out whether it can be opened.
+    /// Checks that the port can be bound.
     pub(crate) async fn check(&self) -> std::io::Result<()> {
         drop(self.bind().await?);
         Ok(())
@@ -54,7 +54,7 @@ impl Port {
         Ok(net::bind(self.listen, "SQL clients").await?)
     }
 
-    /// Opens it. Those who came while the engine rested are the first.
+    /// Opens the port. Connections that arrived during a pause are accepted first.
     pub(crate) async fn open(&self) -> std::io::Result<Acceptor> {
         let before = std::mem::take(&mut *self.state.lock());
         let (listener, came) = match before {
@@ -73,7 +73,7 @@ impl Port {
         Ok(Acceptor::new(TcpListener::from_std(listener)?).behind(came))
     }
 
-    /// Whoever serves it is about to stop, and clients are to wait.
+    /// Keeps the port open after its server stops, so that clients wait.
     pub(crate) fn keep(&self) {
         let mut state = self.state.lock();
         *state = match std::mem::take(&mut *state) {
@@ -82,7 +82,7 @@ impl Port {
         };
     }
 
-    /// Nobody serves it any more, and clients are to go elsewhere.
+    /// Closes the port after its server has stopped, so that clients try another host.
     pub(crate) fn close(&self) {
         let mut state = self.state.lock();
         if matches!(*state, State::Served(_)) {
@@ -90,7 +90,7 @@ impl Port {
         }
     }
 
-    /// Waits until a client says something. One that only connects, as those do that look whether a port is open, is no client.
+    /// Waits until a client sends data. Connections that send nothing, such as TCP health checks, do not count.
     pub(crate) async fn client(&self) -> std::io::Result<()> {
         let before = std::mem::take(&mut *self.state.lock());
         let (listener, mut came) = match before {
@@ -98,7 +98,7 @@ impl Port {
             State::Waiting(listener, came) => (listener, came),
             State::Closed => (self.bind().await?.into_std()?, Vec::new()),
         };
-        // Put back at once: whoever gives up waiting must find the port open.
+        // Restore the state immediately, so that the port stays open if this future is cancelled.
         *self.state.lock() = State::Waiting(listener.try_clone()?, Vec::new());
         let listener = TcpListener::from_std(listener)?;
         poll_fn(|cx| poll_client(cx, &listener, &mut came)).await;
@@ -116,7 +116,7 @@ fn poll_client(
     while let Poll::Ready(accepted) = listener.poll_accept(cx) {
         match accepted {
             Ok(one) => came.push(one),
-            // Too many open files, say: who serves the port knows what to do.
+            // Leave errors such as "too many open files" to the server's accept loop.
             Err(_) => return Poll::Ready(()),
         }
         if came.len() > SILENT_MAX {
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     fn port(rests: bool) -> Port {
-        // A port that is free now; others of this test's kind get other ones.
+        // Pick a free port, so that concurrent tests get different ones.
         let free = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let listen = free.local_addr().expect("bound");
         Port { listen, rests, state: Mutex::default(), woken: Mutex::default() }

@@ -1,14 +1,14 @@
-//! An engine that nobody uses rests: it gives the volume, its memory and its connections back, keeps its port, and goes on when a client
-//! comes. Nothing is lost by it: what was acknowledged is on storage, and an engine keeps no data.
+//! Auto-pause: an idle engine releases its volume, memory and connections, keeps listening on its port, and resumes when a client
+//! connects. No data is lost, because every acknowledged commit is already on storage.
 //!
-//! | who | rests after `pause_after_s` without clients, if |
+//! | engine | extra condition for pausing after `pause_after_s` without clients |
 //! | --- | --- |
-//! | the engine that writes | nobody follows it, and no pages are being copied from an archive |
-//! | a replica of tier 0 or 1, which is to take its place | nobody is connected to the writer either |
-//! | any other replica | |
+//! | the writer | no replica follows it, and no pages are being copied from an archive |
+//! | a replica of tier 0 or 1 (a failover target) | the writer has no clients either |
+//! | any other replica | none |
 //!
-//! So replicas rest first. The metadata group knows who rests as the writer. Whoever looks for a writer wakes that one; if it does not
-//! come, another one takes its place as ever.
+//! Replicas therefore pause first. The metadata group records the paused writer, and a process that needs a writer wakes that
+//! engine. If it does not resume, a normal failover follows.
 
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
@@ -24,41 +24,42 @@ use crate::front::Probe;
 use crate::port::Port;
 use crate::server::Server;
 
-/// Between two looks whether somebody is connected.
+/// The interval between checks for connected clients.
 const LOOK: Duration = Duration::from_millis(250);
-/// How long the metadata group may take to hear of it.
+/// The timeout for requests to the metadata group.
 const TOLD: Duration = Duration::from_secs(2);
-/// How long another engine may take to wake up, before this one goes on without it.
+/// How long to wait for the paused writer to resume before continuing without it.
 const WAKES: Duration = Duration::from_secs(3);
-/// Replicas up to this tier are to take the writer's place in a second.
+/// The highest tier of replicas that must be able to replace the writer within a second. They mirror the writer's size and pause
+/// only when it is idle.
 pub(crate) const FOLLOWS_WRITER: u8 = 1;
 
 static RESTS: LazyLock<IntGauge> = LazyLock::new(|| {
-    register_int_gauge!("sextant_engine_paused", "1 while this engine rests until a client comes")
+    register_int_gauge!("sextant_engine_paused", "1 while this engine is paused")
         .expect("registered once")
 });
 
 static WOKEN: LazyLock<IntCounter> = LazyLock::new(|| {
-    register_int_counter!("sextant_engine_resumes_total", "Times that a client ended the engine's rest")
+    register_int_counter!("sextant_engine_resumes_total", "Times that the engine resumed from a pause")
         .expect("registered once")
 });
 
 static TOOK: LazyLock<Gauge> = LazyLock::new(|| {
     register_gauge!(
         "sextant_engine_resume_seconds",
-        "From the client that ended the last rest until the engine served it"
+        "Duration of the last resume, from the client's arrival until it was served"
     )
     .expect("registered once")
 });
 
-/// Shows the metrics from the engine's start on.
+/// Registers the metrics, so that they are exported from startup.
 pub(crate) fn register_metrics() {
     RESTS.set(0);
     LazyLock::force(&WOKEN);
     TOOK.set(0.0);
 }
 
-/// Resolves once nobody has been connected for so long as is configured, and `is_needed` has said no all the while.
+/// Returns once the engine has had no clients for `pause_after_s` and `is_needed` was false for that whole time.
 pub(crate) async fn is_due(config: &EngineConfig, server: &Server, is_needed: impl Fn() -> bool) {
     let Some(after) = config.pause_after_s.map(Duration::from_secs) else {
         return std::future::pending().await;
@@ -75,13 +76,14 @@ pub(crate) async fn is_due(config: &EngineConfig, server: &Server, is_needed: im
     }
 }
 
-/// A client that came at that time is served.
+/// Records that the engine has resumed for a client that connected at `woken`.
 pub(crate) fn is_over(woken: Instant) {
     TOOK.set(woken.elapsed().as_secs_f64());
-    tracing::info!(ms = woken.elapsed().as_millis() as u64, "the rest is over: clients are served again");
+    tracing::info!(ms = woken.elapsed().as_millis() as u64, "engine resumed; accepting connections");
 }
 
-/// Rests until a client comes. `wrote` is the volume that this engine has given back, and how it was known as its writer.
+/// Pauses until a client connects. If this engine was the writer, `wrote` holds the released volume and the engine's writer
+/// information.
 ///
 /// # Errors
 /// The port cannot be kept open.
@@ -96,18 +98,18 @@ pub(crate) async fn until_a_client_comes(
         match timeout(TOLD, meta.volume_paused(volume, writer)).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) => {
-                tracing::info!(%error, "routers cannot wake this engine: clients have to come to it")
+                tracing::info!(%error, "could not record the pause; routers cannot wake this engine, so clients must connect directly")
             }
-            Err(_) => tracing::info!("the metadata group was not told in time that this engine rests"),
+            Err(_) => tracing::info!("timed out recording the pause in the metadata group"),
         }
     }
-    // Said last: whoever hears of it finds the metadata group told.
+    // Report the pause only now, so that an observer can rely on the metadata group having been notified.
     let _shown = probe.rests();
     RESTS.set(1);
     let _over = Over;
     usage::give_memory_back();
     let seconds = config.pause_after_s.unwrap_or_default();
-    tracing::info!(seconds, "nobody has used this engine for a while: it rests until a client comes");
+    tracing::info!(seconds, "engine is idle; pausing until a client connects");
     port.client().await?;
     WOKEN.inc();
     if !was_writer {
@@ -124,11 +126,11 @@ impl Drop for Over {
     }
 }
 
-/// Has the engine that rests as the writer go on, so that this one follows it and does not take its place.
+/// Wakes the paused writer, so that this engine follows it instead of replacing it.
 async fn wake_writer(config: &EngineConfig, meta: &MetaClient) {
     let Ok(Ok(info)) = timeout(TOLD, meta.volume(&config.volume)).await else { return };
     let Some(writer) = info.paused.filter(|writer| writer.instance != config.instance) else { return };
     if let Err(error) = sql_port::ask(&writer.advertise, WAKES).await {
-        tracing::warn!(%error, writer = writer.instance, "the engine that wrote last does not wake up");
+        tracing::warn!(%error, writer = writer.instance, "could not wake the paused writer");
     }
 }

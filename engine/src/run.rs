@@ -1,5 +1,5 @@
-//! The engine process: serves reads as a replica while another engine writes the volume, opens it as the writer as soon as it can
-//! be had, serves it, gives it back.
+//! The engine process: serves reads as a replica while another engine writes the volume, becomes the writer as soon as the lease
+//! is available, and releases the volume at the end.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -21,25 +21,25 @@ use crate::port::Port;
 use crate::replica::{Replay, Replica};
 use crate::{http, metrics, region, rest};
 
-/// An attempt to open the volume waits so long for a lease, for storage nodes and for the metadata service; then the log
-/// says what is missing, and the next attempt begins.
+/// How long one attempt to open the volume waits for the lease, the storage nodes and the metadata service. The engine then logs
+/// what is missing and tries again.
 const ATTEMPT: Duration = Duration::from_secs(5);
-/// Between two attempts.
+/// The delay between attempts to open the volume.
 const RETRY: Duration = Duration::from_millis(100);
-/// Making the last log durable and giving the lease back may take so long; the lease lapses by itself anyway.
+/// The timeout for flushing the remaining log and releasing the lease. An unreleased lease expires on its own.
 const CLOSE: Duration = Duration::from_secs(7);
 
-/// Why an engine ended other than by being asked to.
+/// The reason why an engine stopped without being asked to.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum EngineError {
-    /// The configuration makes no sense.
+    /// The configuration is invalid.
     #[error("configuration: {0}")]
     Config(String),
     /// A port cannot be opened.
     #[error(transparent)]
     Listen(#[from] std::io::Error),
-    /// The operating system gives no threads to run sessions on.
+    /// The session threads cannot be started.
     #[error(
         "no threads for sessions: {0}. Raise the limits of processes and open files, and start the engine again"
     )]
@@ -47,9 +47,9 @@ pub enum EngineError {
     /// The volume cannot be opened, and trying again would not help.
     #[error("cannot open volume \"{volume}\": {source}")]
     Open {
-        /// Its name.
+        /// The volume's name.
         volume: String,
-        /// Why.
+        /// The cause.
         source: VolumeError,
     },
     /// The volume holds no database that this version can open.
@@ -67,7 +67,7 @@ pub enum EngineError {
 }
 
 impl EngineError {
-    /// True when another writer owns the volume now.
+    /// Whether another writer owns the volume now.
     #[must_use]
     pub fn is_fenced(&self) -> bool {
         matches!(self, EngineError::Fenced(_) | EngineError::Open { source: VolumeError::Fenced { .. }, .. })
@@ -82,7 +82,7 @@ pub async fn run(config: EngineConfig, shutdown: impl Future<Output = ()>) -> Re
     shutdown::relay(shutdown, |stop| start(config, stop)).await
 }
 
-/// Not generic, so that an engine is compiled in this crate and not in the one that starts it.
+/// Starts the engine. This function is not generic, so that the engine is compiled in this crate instead of the caller's.
 fn start(config: EngineConfig, stop: BoxFuture<'static, ()>) -> BoxFuture<'static, Result<(), EngineError>> {
     Box::pin(run_until(config, stop))
 }
@@ -119,7 +119,7 @@ async fn serve(
     disk_space::watch("temporary files", &config.temp_dir);
     http::serve(config.http, &probe, config.http_token.clone()).await?;
     let port = Arc::new(Port::new(&config));
-    // A port in use is found before the volume is taken from whoever may have it.
+    // Detect a port conflict before taking the volume over from another engine.
     port.check().await?;
     loop {
         let life = Life { config: &config, meta, probe: &probe, port: &port };
@@ -139,13 +139,13 @@ async fn serve(
 /// What an engine does next.
 enum Next {
     Ends,
-    /// Another one has the volume.
+    /// Become a replica, because another engine has taken over the volume.
     Follows,
-    /// Nobody uses it. With the volume that it has given back, if it wrote one.
+    /// Pause. Holds the released volume, if this engine was its writer.
     Rests(Option<(VolumeId, WriterInfo)>),
 }
 
-/// An engine from a replica to the writer, and to what comes behind that.
+/// One cycle of an engine: first replica, then writer, until it stops, hands over or pauses.
 struct Life<'a> {
     config: &'a EngineConfig,
     meta: &'a MetaClient,
@@ -161,7 +161,7 @@ impl Life<'_> {
         let opened = tokio::select! {
             opened = open_own(config, meta, probe, &candidacy) => opened,
             () = &mut *stop => {
-                // It attends no more: nobody sends it new sessions.
+                // The engine has stopped waiting for the lease, so routers send it no new sessions.
                 probe.leave(Duration::from_secs(config.drain_s)).await;
                 replica.stop().await;
                 return Ok(Next::Ends);
@@ -183,7 +183,7 @@ impl Life<'_> {
             port.close();
         }
         if tokio::time::timeout(CLOSE, volume.close()).await.is_err() {
-            tracing::warn!("the writer lease could not be given back in time; it lapses by itself");
+            tracing::warn!("timed out releasing the writer lease; it will expire on its own");
         }
         result?;
         if rests {
@@ -198,7 +198,7 @@ impl Life<'_> {
         Ok(if probe.opens_again() { Next::Follows } else { Next::Ends })
     }
 
-    /// Serves the volume until something ends that.
+    /// Serves the volume as its writer until shutdown, switchover, pause or failure.
     async fn write(
         &self,
         volume: &Arc<Volume>,
@@ -217,7 +217,7 @@ impl Life<'_> {
     }
 }
 
-/// The page cache of the replica that this engine was, brought up to what the volume was opened with.
+/// Returns the former replica's page cache, replayed up to `vdl`, if it can be reused.
 async fn keep_cache(
     followed: Option<Replay>,
     store: &Arc<dyn LogStore>,
@@ -243,7 +243,7 @@ impl Describe for VolumeFacts {
     }
 }
 
-/// Opens the volume for clients. While it follows one in another region this engine takes the log from there.
+/// Opens the volume for client writes. While the volume follows another region, this first replicates from there until promotion.
 async fn open_own(
     config: &EngineConfig,
     meta: &MetaClient,
@@ -258,12 +258,12 @@ async fn open_own(
             region::Next::Open { reach: next } => reach = next,
         }
         if tokio::time::timeout(CLOSE, volume.close()).await.is_err() {
-            tracing::warn!("the writer lease could not be given back in time; it lapses by itself");
+            tracing::warn!("timed out releasing the writer lease; it will expire on its own");
         }
     }
 }
 
-/// Opens the volume as soon as it can be had: waits for another's lease, for storage nodes, for the metadata service.
+/// Opens the volume, retrying while another engine holds the lease or storage or metadata nodes are unavailable.
 async fn open(
     config: &EngineConfig,
     meta: &MetaClient,
@@ -316,7 +316,7 @@ async fn open(
     }
 }
 
-/// One log line for each new reason, not for each attempt.
+/// Waits before a retry. Logs only when the reason changes.
 async fn wait(error: &VolumeError, said: &mut String) {
     let reason = match error {
         VolumeError::LeaseHeld { holder, .. } => format!("waiting for the writer lease of {holder}"),
@@ -326,7 +326,7 @@ async fn wait(error: &VolumeError, said: &mut String) {
         tracing::info!("{reason}");
         *said = reason;
     }
-    // An engine that attends no more is not chosen.
+    // Retry a held lease immediately, because only engines that are currently waiting for it can be promoted.
     if !matches!(error, VolumeError::LeaseHeld { .. }) {
         tokio::time::sleep(RETRY).await;
     }

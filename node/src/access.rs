@@ -1,8 +1,8 @@
-//! Who may see what shows users' data over HTTP: programs on this host, those that know the token, and those that show a certificate
-//! of the cluster.
+//! Access control for HTTP endpoints that expose user data. It admits local clients, clients with the token, and clients with a
+//! cluster certificate.
 //!
-//! Being on this host is not enough for a page in a browser. One of a stranger's may have had its name looked up as 127.0.0.1,
-//! so the name that the request is for must be this host's, too; and what a proxy passes on comes from elsewhere.
+//! A local connection alone is not enough. To prevent DNS rebinding from a browser, the Host header must also name this host.
+//! Requests forwarded by a proxy do not count as local.
 
 use std::net::IpAddr;
 
@@ -11,32 +11,32 @@ use axum::http::{HeaderMap, StatusCode, header};
 use crate::http::Caller;
 use crate::inside;
 
-/// The rule of one process.
+/// A process's HTTP access policy.
 #[derive(Debug, Clone, Default)]
 pub struct Access {
     token: Option<String>,
 }
 
-/// Why a request is refused, with its HTTP status.
+/// The HTTP status and the reason for a refused request.
 pub type Refusal = (StatusCode, &'static str);
 
 impl Access {
-    /// Admits this host, and others with the token if there is one.
+    /// Creates a policy that admits local clients, and remote clients that present `token`.
     #[must_use]
     pub fn new(token: Option<String>) -> Access {
         Access { token: token.filter(|token| !token.is_empty()) }
     }
 
-    /// The token, to ask another process with.
+    /// Returns the token, for use in requests to other processes.
     #[must_use]
     pub fn token(&self) -> Option<&str> {
         self.token.as_deref()
     }
 
-    /// Judges a request for what the processes of a cluster tell each other alone.
+    /// Authorizes a request to an endpoint meant only for cluster processes.
     ///
     /// # Errors
-    /// Those of [`Access::check`], and 403 without a certificate where processes must have one.
+    /// Those of [`Access::check`], and 403 if certificates are required and the caller has none.
     pub fn check_process(&self, caller: Caller, headers: &HeaderMap) -> Result<(), Refusal> {
         if inside::is_required() && !caller.is_member {
             return Err((
@@ -47,10 +47,10 @@ impl Access {
         self.check(caller, headers)
     }
 
-    /// Judges a request.
+    /// Authorizes a request.
     ///
     /// # Errors
-    /// 401 when a token would help, 403 when this process has none.
+    /// 401 if a token would grant access, 403 if this process has no token.
     pub fn check(&self, caller: Caller, headers: &HeaderMap) -> Result<(), Refusal> {
         if caller.is_member {
             return Ok(());
@@ -77,7 +77,7 @@ impl Access {
     }
 }
 
-/// Whether a Host header, `localhost:5461` or `[::1]:5461`, names this host by a name that nobody else can give away.
+/// Whether a Host header such as `localhost:5461` or `[::1]:5461` names this host in a way that DNS cannot spoof.
 fn names_this_host(host: &str) -> bool {
     let name = match host.strip_prefix('[') {
         Some(rest) => rest.split(']').next().unwrap_or_default(),
@@ -86,7 +86,7 @@ fn names_this_host(host: &str) -> bool {
     name.eq_ignore_ascii_case("localhost") || name.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
-/// Compares in a time that does not tell how much agrees.
+/// Compares two byte strings in constant time.
 fn is_same(a: &[u8], b: &[u8]) -> bool {
     a.len() == b.len() && a.iter().zip(b).fold(0, |differ, (a, b)| differ | (a ^ b)) == 0
 }

@@ -1,4 +1,4 @@
-//! What a process is, on `/metrics`: its role, its version, and the feature level of its build.
+//! Exports a process's role, version and feature level on `/metrics`.
 
 use prometheus::{IntGauge, Opts};
 use sextant_redo::Level;
@@ -6,7 +6,7 @@ use sextant_redo::Level;
 /// This build's version.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Shows `sextant_build_info` with the role of this process. The first call counts.
+/// Registers `sextant_build_info` with this process's role. Only the first call has an effect.
 pub fn register(role: &str) {
     let opts = Opts::new("sextant_build_info", "1, with role, version and feature level of this process")
         .const_label("role", role)
@@ -14,7 +14,7 @@ pub fn register(role: &str) {
         .const_label("level", Level::OURS.to_string());
     if let Ok(gauge) = IntGauge::with_opts(opts) {
         gauge.set(1);
-        // Refused when it is there already.
+        // Registration fails if the metric already exists, which is harmless.
         let _ = prometheus::register(Box::new(gauge));
     }
 }

@@ -7,24 +7,21 @@ use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 
-/// Why a configuration was not used. Nothing was started or changed.
+/// An error in loading a configuration file. Nothing was started or changed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ConfigError {
     /// The file is not readable.
     #[error("cannot read the configuration file {path}: {source}")]
     Read {
-        /// The file.
         path: PathBuf,
-        /// The system's reason.
         source: std::io::Error,
     },
-    /// The file is not what is expected; the text below names line, column and key.
+    /// The file's content is invalid. The message names the line, column and key.
     #[error("the configuration file {path} is not valid: {source}")]
     Invalid {
-        /// The file.
         path: PathBuf,
-        /// Line, column, the line itself, and what is wrong with it.
+        /// The parse error, with its line, column and source text.
         source: Box<toml::de::Error>,
     },
 }

@@ -1,5 +1,4 @@
-//! How large the file systems are that a process writes to, and what of them is free. On `/metrics` they are measured at each
-//! scrape.
+//! Measures the size and free space of the file systems that a process writes to. The metrics are measured at each scrape.
 
 use std::collections::BTreeMap;
 use std::ffi::CString;
@@ -13,12 +12,11 @@ use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
 use prometheus::{IntGauge, Opts};
 
-/// A file system.
+/// The size and free space of a file system.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DiskSpace {
-    /// Its size.
     pub total_bytes: u64,
-    /// What a process without special rights may still write.
+    /// The space available to unprivileged processes.
     pub free_bytes: u64,
 }
 
@@ -38,17 +36,17 @@ pub fn measure(path: &Path) -> io::Result<DiskSpace> {
     })
 }
 
-/// Paths that are watched, by what the process keeps there.
+/// The watched paths, by purpose.
 static WATCHED: Mutex<BTreeMap<String, PathBuf>> = Mutex::new(BTreeMap::new());
 
-/// Measures what [`watch`] was told of; `None` where that was nothing, or the file system does not say.
+/// Measures the file system registered with [`watch`] for the purpose `holds`. Returns `None` if there is none or measuring fails.
 pub fn watched(holds: &str) -> Option<DiskSpace> {
     let path = WATCHED.lock().unwrap_or_else(PoisonError::into_inner).get(holds).cloned()?;
     measure(&path).ok()
 }
 
-/// Shows `sextant_disk_bytes` and `sextant_disk_free_bytes` of the file system under `path`; `holds` says what the process keeps
-/// there. The first path for a purpose counts.
+/// Exports `sextant_disk_bytes` and `sextant_disk_free_bytes` for the file system of `path`. `holds` labels what the process
+/// stores there. Only the first path for each label is used.
 pub fn watch(holds: &str, path: &Path) {
     WATCHED
         .lock()
@@ -61,7 +59,7 @@ pub fn watch(holds: &str, path: &Path) {
     let free =
         gauge("sextant_disk_free_bytes", "Free bytes of the file system, by what the process keeps there");
     if let (Ok(total), Ok(free)) = (total, free) {
-        // Refused when the purpose is there already.
+        // Registration fails if the label already exists, which is harmless.
         let _ = prometheus::register(Box::new(Watched { path: path.to_owned(), total, free }));
     }
 }
@@ -78,7 +76,7 @@ impl Collector for Watched {
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
-        // A file system that does not answer has no size, rather than an old one.
+        // If measuring fails, omit the metrics instead of reporting stale values.
         let Ok(space) = measure(&self.path) else { return Vec::new() };
         let number = |bytes: u64| i64::try_from(bytes).unwrap_or(i64::MAX);
         self.total.set(number(space.total_bytes));

@@ -1,8 +1,8 @@
-//! `/metrics` and `/health` of every process.
+//! The `/metrics` and `/health` endpoints of every process.
 //!
-//! `/metrics` is the default registry of crate `prometheus` in its text format. `/health` answers 200 when the process
-//! can do its work and 503 when it cannot, with the same JSON in both cases. `/config` is [`crate::settings`]'s. A role may add routes
-//! of its own.
+//! `/metrics` serves the default registry of the `prometheus` crate in text format. `/health` returns 200 if the process can do
+//! its work and 503 otherwise, with the same JSON in both cases. [`crate::settings`] implements `/config`. A role may add its own
+//! routes.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ pub use crate::http_port::Caller;
 use crate::http_port::HttpPort;
 use crate::{inside, net, settings};
 
-/// What `/health` tells.
+/// The response of `/health`.
 #[derive(Debug, Clone)]
 pub struct Health {
     /// Whether the process can do its work now.
@@ -39,8 +39,8 @@ pub async fn serve(
     serve_with(listen, health, Router::new()).await
 }
 
-/// The same with more routes. Their handlers may ask who the client is
-/// ([`ConnectInfo`](axum::extract::ConnectInfo) of a [`Caller`]).
+/// Like [`serve`], but with additional routes. Their handlers can identify the client through the
+/// [`ConnectInfo`](axum::extract::ConnectInfo) of a [`Caller`].
 pub async fn serve_with(
     listen: SocketAddr,
     health: impl Fn() -> Health + Send + Sync + 'static,
@@ -64,8 +64,8 @@ fn start(listen: SocketAddr, listener: TcpListener, probe: Probe, routes: Router
     });
 }
 
-/// Gathers on a thread for blocking work: the one thread of a storage node goes on serving meanwhile, and a file system that does
-/// not answer holds up the scrape alone.
+/// Gathers the metrics on a blocking thread, so that a storage node's single thread keeps serving and a hung file system stalls
+/// only the scrape.
 async fn metrics() -> Response {
     let encode = || TextEncoder::new().encode_to_string(&prometheus::gather());
     let failed = |error: String| (StatusCode::INTERNAL_SERVER_ERROR, error).into_response();

@@ -1,5 +1,5 @@
-//! The little of an HTTP client that reading `/health` and `/metrics` of another process takes, and changing a setting there: one
-//! request over a connection of its own.
+//! A minimal HTTP client for reading another process's `/health` and `/metrics` and for changing its settings. It uses one
+//! connection per request.
 
 use std::io;
 use std::time::Duration;
@@ -10,20 +10,20 @@ use tokio::time::timeout;
 
 use crate::inside;
 
-/// Longest answer that is read. Bytes.
+/// The maximum response size, in bytes.
 const ANSWER_BYTES_MAX: u64 = 4 << 20;
 
-/// What `/health` at `host:port` says, whatever its status code; the reason when it says nothing usable.
+/// Fetches `/health` from `host:port`, regardless of the status code. The error explains why there is no usable response.
 pub async fn health(address: &str, patience: Duration) -> Result<serde_json::Value, String> {
     json(address, "/health", patience).await
 }
 
-/// The JSON at `path`, whatever the status code.
+/// Fetches the JSON at `path`, regardless of the status code.
 pub async fn json(address: &str, path: &str, patience: Duration) -> Result<serde_json::Value, String> {
     parse(&body(TcpStream::connect(address), address, path, None, patience).await?)
 }
 
-/// JSON that not everybody may see ([`crate::access`]): asked for with the cluster's certificate, and with a token if there is one.
+/// Fetches JSON from a protected endpoint ([`crate::access`]), using the cluster certificate and the token if there is one.
 pub async fn private(
     address: &str,
     path: &str,
@@ -33,7 +33,7 @@ pub async fn private(
     parse(&body(inside::connect(address), address, path, token, patience).await?)
 }
 
-/// Sends JSON to where not everybody may; what is answered.
+/// Posts JSON to a protected endpoint and returns the response.
 pub async fn send(
     address: &str,
     path: &str,
@@ -53,12 +53,12 @@ fn parse(body: &str) -> Result<serde_json::Value, String> {
     serde_json::from_str(body).map_err(|error| format!("the answer is not JSON: {error}"))
 }
 
-/// All of `/metrics` at `host:port`.
+/// Fetches `/metrics` from `host:port`.
 pub async fn metrics(address: &str, patience: Duration) -> Result<String, String> {
     body(TcpStream::connect(address), address, "/metrics", None, patience).await
 }
 
-/// The value of one series of `/metrics` at `host:port`, named as it is printed: `name{label="value"}`. None when the
+/// Fetches the value of one series, written as `name{label="value"}`, from `/metrics` at `host:port`. Returns `None` if the
 /// process has no such series yet.
 pub async fn metric(address: &str, series: &str, patience: Duration) -> Result<Option<f64>, String> {
     let body = metrics(address, patience).await?;
@@ -77,7 +77,8 @@ async fn body<S: AsyncRead + AsyncWrite + Unpin>(
     exchange(connecting, address, (&head, ""), token, patience).await
 }
 
-/// By HTTP/1.0, so that the body is neither chunked nor followed by anything.
+/// Sends one request and returns the response body. It uses HTTP/1.0, so that the body is not chunked and ends with the
+/// connection.
 async fn exchange<S: AsyncRead + AsyncWrite + Unpin>(
     connecting: impl Future<Output = io::Result<S>>,
     address: &str,

@@ -1,5 +1,5 @@
-//! The port that HTTP is served on: everybody's, and by TLS once the process has a certificate of the cluster. Who shows one, too, is
-//! a [`Caller`] that may see everything.
+//! The HTTP listener. It accepts any client, and also accepts TLS once the process has a cluster certificate. A [`Caller`] that
+//! presents a cluster certificate has full access.
 
 use std::collections::VecDeque;
 use std::io;
@@ -13,21 +13,22 @@ use tokio::task::AbortHandle;
 
 use crate::inside::{self, Stream};
 
-/// Connections of which the first byte is waited for. The oldest of more is given up: whoever is served needs a moment.
+/// The maximum number of connections waiting for their first byte. Beyond it the oldest is dropped, since real clients send
+/// promptly.
 const WAITING_MAX: usize = 512;
-/// Connections that wait for the server to take them.
+/// The maximum number of accepted connections queued for the HTTP server.
 const READY_MAX: usize = 64;
 
-/// Who asks.
+/// The client of an HTTP request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Caller {
-    /// Where from.
+    /// The client's address.
     pub addr: SocketAddr,
-    /// Whether it has shown a certificate of the cluster.
+    /// Whether the client presented a cluster certificate.
     pub is_member: bool,
 }
 
-/// See the module.
+/// An HTTP listener that accepts both plain and TLS connections.
 pub(crate) struct HttpPort {
     local: SocketAddr,
     ready: mpsc::Receiver<(Stream, Caller)>,
@@ -45,7 +46,7 @@ impl HttpPort {
 async fn accept(mut listener: TcpListener, found: mpsc::Sender<(Stream, Caller)>) {
     let mut waiting: VecDeque<AbortHandle> = VecDeque::new();
     while !found.is_closed() {
-        // It waits a moment where the process may open no more files.
+        // This call waits and retries if the process is out of file descriptors.
         let (stream, addr) = Listener::accept(&mut listener).await;
         if !inside::is_on() {
             let _ = found.send((Stream::Plain(stream), Caller { addr, is_member: false })).await;
@@ -64,10 +65,10 @@ async fn learn(stream: TcpStream, addr: SocketAddr, found: mpsc::Sender<(Stream,
     match inside::accept_anybody(stream).await {
         Ok(stream) => {
             let is_member = stream.is_certified();
-            // An error says that the server is gone.
+            // An error only means that the server has stopped.
             let _ = found.send((stream, Caller { addr, is_member })).await;
         }
-        Err(error) => tracing::debug!(peer = %addr, %error, "an HTTP connection came to nothing"),
+        Err(error) => tracing::debug!(peer = %addr, %error, "could not accept an HTTP connection"),
     }
 }
 

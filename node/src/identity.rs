@@ -1,9 +1,8 @@
 //! A data folder's identity and lock.
 //!
-//! Every role keeps its data in one folder. `identity.json` in it says which role of which cluster the data belongs
-//! to; `lock` is held (flock) for as long as a process uses the folder. Two processes on one folder, a folder mounted
-//! under the wrong node, a folder of another cluster: each would mix two histories, so each is refused before a byte is
-//! written.
+//! Every role stores its data in one folder. Its `identity.json` records the role and cluster that the data belongs to, and its
+//! `lock` file is held (flock) while a process uses the folder. Two processes on one folder, a folder mounted on the wrong node,
+//! or a folder from another cluster would each corrupt the data, so they are refused before anything is written.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{self, Read, Seek, Write};
@@ -15,7 +14,7 @@ use sextant_redo::ids::{ClusterId, NodeId};
 const IDENTITY: &str = "identity.json";
 const LOCK: &str = "lock";
 
-/// Whose data a folder holds.
+/// The role, cluster and node that a folder's data belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Identity {
@@ -25,84 +24,78 @@ pub struct Identity {
     pub cluster: Option<ClusterId>,
     /// The node's number in that cluster, where the role has one.
     pub node: Option<NodeId>,
-    /// Drawn at random when the folder was first used, 32 hex digits; tells apart two folders that claim one number.
+    /// A random ID of 32 hex digits, generated on first use. It distinguishes two folders that claim the same node number.
     pub uuid: String,
 }
 
-/// Why a folder was not used. Nothing in it was changed.
+/// The reason why a data folder was refused. The folder is unchanged.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum IdentityError {
-    /// Another process uses it.
+    /// Another process is using the folder.
     #[error("the data folder {dir} is in use by process {holder}; stop that process or use another folder")]
     InUse {
-        /// The folder.
         dir: PathBuf,
-        /// Its process id, or "unknown".
+        /// The holder's process ID, or "unknown".
         holder: String,
     },
-    /// It holds another role's data.
+    /// The folder holds another role's data.
     #[error(
         "the data folder {dir} belongs to role \"{found}\", not \"{wanted}\"; give this process a folder of its own"
     )]
     OtherRole {
-        /// The folder.
         dir: PathBuf,
-        /// The role that wanted it.
+        /// This process's role.
         wanted: String,
-        /// The role in its identity.
+        /// The role recorded in the folder.
         found: String,
     },
-    /// It holds another cluster's data.
+    /// The folder holds another cluster's data.
     #[error(
         "the data folder {dir} belongs to cluster {found}, not {wanted}; its data was left alone. Point the process at \
          its own cluster's metadata service, or give it an empty folder"
     )]
     OtherCluster {
-        /// The folder.
         dir: PathBuf,
-        /// The cluster that was to be joined.
+        /// The cluster that the process is joining.
         wanted: ClusterId,
-        /// The cluster in its identity.
+        /// The cluster recorded in the folder.
         found: ClusterId,
     },
-    /// It holds another node's data.
+    /// The folder holds another node's data.
     #[error("the data folder {dir} belongs to node {found}, not node {wanted}; its data was left alone")]
     OtherNode {
-        /// The folder.
         dir: PathBuf,
-        /// The number given to the process.
+        /// This process's node number.
         wanted: NodeId,
-        /// The number in its identity.
+        /// The node number recorded in the folder.
         found: NodeId,
     },
-    /// It is not empty and has no identity: not ours, or damaged.
+    /// The folder is not empty but has no identity file, so it is foreign or damaged.
     #[error(
         "the folder {dir} has no {IDENTITY} but is not empty (it holds \"{entry}\"); it is not a Sextant data folder, or \
          its identity was lost. Give an empty folder, or restore {IDENTITY}"
     )]
     NotOurs {
-        /// The folder.
         dir: PathBuf,
-        /// Something that is in it.
+        /// The name of one entry in the folder.
         entry: String,
     },
-    /// The identity cannot be read.
+    /// The identity file cannot be parsed.
     #[error(
         "{path} is damaged: {reason}. Restore it from a copy; without it the data cannot be told from another's"
     )]
     Damaged {
         /// The identity file.
         path: PathBuf,
-        /// What the parser says.
+        /// The parser's error message.
         reason: String,
     },
-    /// The system's error.
+    /// An I/O error.
     #[error("cannot use {path} as data folder: {source}")]
     Io {
-        /// File or folder.
+        /// The affected file or folder.
         path: PathBuf,
-        /// The reason.
         source: io::Error,
     },
 }
@@ -117,8 +110,8 @@ pub struct DataDir {
 }
 
 impl DataDir {
-    /// Locks `dir`, which is made when missing, and checks that it is `role`'s. A new folder gets an identity with a
-    /// fresh uuid and no cluster.
+    /// Locks `dir`, creating it if necessary, and checks that it belongs to `role`. A new folder gets an identity with a fresh
+    /// UUID and no cluster.
     pub fn open(dir: &Path, role: &str) -> Result<DataDir, IdentityError> {
         let io = |source| IdentityError::Io { path: dir.to_owned(), source };
         std::fs::create_dir_all(dir).map_err(io)?;
@@ -143,20 +136,18 @@ impl DataDir {
         Ok(DataDir { dir: dir.to_owned(), identity, _lock: lock })
     }
 
-    /// Whose data the folder holds.
     #[must_use]
     pub fn identity(&self) -> &Identity {
         &self.identity
     }
 
-    /// The folder.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.dir
     }
 
-    /// Notes durably that the folder belongs to `cluster` and, where given, to `node` in it. Refused when it belongs to
-    /// another. Costs nothing when it is noted already.
+    /// Durably records that the folder belongs to `cluster` and, if given, to `node`. Fails if it belongs to another cluster or
+    /// node, and writes nothing if this is already recorded.
     pub fn bind_to(&mut self, cluster: ClusterId, node: Option<NodeId>) -> Result<(), IdentityError> {
         if let Some(found) = self.identity.cluster.filter(|found| *found != cluster) {
             return Err(IdentityError::OtherCluster { dir: self.dir.clone(), wanted: cluster, found });
@@ -176,8 +167,8 @@ impl DataDir {
     }
 }
 
-/// Replaces the file `path` by one with `bytes`: after a crash at any point it holds the old content or the new, whole.
-/// Durable when this returns.
+/// Atomically and durably replaces the contents of `path` with `bytes`. After a crash, the file has either the complete old or the
+/// complete new content.
 pub fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let name =
         path.file_name().ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "not a file name"))?;

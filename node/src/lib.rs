@@ -1,13 +1,13 @@
-//! What every Sextant process shares: configuration files, logs, `/metrics` and `/health`, free space of disks, frames over
-//! TCP, TLS between processes, names in place of addresses, the identity and lock of a data folder, encryption of what lies in it,
-//! shutdown and exit codes, what this process uses, how often to try what may be in vain, and which statement a task works for.
+//! Infrastructure shared by every Sextant process: configuration files, logging, `/metrics` and `/health`, free disk space, frames
+//! over TCP, TLS between processes, host name resolution, data folder identity and locking, encryption at rest, shutdown and exit
+//! codes, resource usage, backoff, and statement IDs.
 //!
-//! [`proxy`]: whom a proxy speaks for. [`sql_port`]: whether somebody serves SQL at an address. [`router_key`]: words of routers and engines. [`settings`]: what a process tells of its own
-//! settings, and [`live`]: those that may change while it runs.
+//! [`proxy`] implements the PROXY protocol. [`sql_port`] probes for an SQL server. [`router_key`] has the constants that routers
+//! and engines share. [`settings`] reports a process's settings, and [`live`] changes them at run time.
 //!
-//! Nothing here knows a role. What must hold: a data folder is used by at most one process at a time, and never by
-//! another role or cluster than the one that first wrote to it ([`identity`]); a configuration key that is not known is
-//! refused ([`config`]); bytes of a peer that does not speak the protocol end its connection and nothing else ([`net`]).
+//! This crate is independent of process roles. Invariants: a data folder is used by at most one process at a time, and only by the
+//! role and cluster that first wrote to it ([`identity`]). Unknown configuration keys are rejected ([`config`]). Invalid data from
+//! a peer closes only that connection ([`net`]).
 
 use std::future::Future;
 use std::pin::Pin;
@@ -40,7 +40,7 @@ pub mod usage;
 
 /// A boxed future.
 ///
-/// What a crate's public functions wait for is boxed where a call is rare beside its work. An `async fn` is compiled in the crate
-/// that polls it, with every one that it awaits: without boxes at the borders all that is asynchronous would be compiled in the
-/// crate of the binary, and once more in each test.
+/// Public functions box their futures where calls are rare compared with their work. An `async fn` is compiled in the crate that
+/// polls it, along with everything that it awaits. Without boxing at crate boundaries, all async code would be compiled in the
+/// binary's crate and again in each test.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;

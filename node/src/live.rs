@@ -1,8 +1,8 @@
-//! Settings that may change while a process runs: POST `{"key": ..., "value": ...}` to `/config`, for those whom
-//! [`Access`](crate::access::Access) admits. They last until the process ends; then its file counts again.
+//! Settings that can change at run time. A client that [`Access`](crate::access::Access) admits posts `{"key": ..., "value": ...}`
+//! to `/config`. A change lasts until the process exits, after which the configuration file applies again.
 //!
-//! What must hold: a page in somebody's browser cannot change them. It cannot send JSON elsewhere without being asked first, and nobody
-//! answers that question here.
+//! Invariants: a web page cannot change settings, because a cross-origin JSON request needs a CORS preflight, which this server
+//! never approves.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -11,33 +11,33 @@ use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// Takes a value, or says what is wrong with it.
+/// A function that applies a new value, or returns why it is invalid.
 type Set = Box<dyn Fn(&str) -> Result<Value, String> + Send + Sync>;
 
 static LIVE: Mutex<BTreeMap<&'static str, Live>> = Mutex::new(BTreeMap::new());
 
 struct Live {
     set: Set,
-    /// What it was set to, if it was.
+    /// The value set at run time, if any.
     now: Option<Value>,
 }
 
-/// What is wanted.
+/// A request to change one setting.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Wish {
-    /// A key of the file.
+    /// The setting's key in the configuration file.
     pub key: String,
-    /// Its value, as people write it.
+    /// The new value, as text.
     pub value: String,
 }
 
-/// Lets `key` be set: `set` takes the value as people write it, and returns it as it is shown.
+/// Makes `key` changeable at run time. `set` applies the value's text and returns the value to display.
 pub fn offer(key: &'static str, set: impl Fn(&str) -> Result<Value, String> + Send + Sync + 'static) {
     live().insert(key, Live { set: Box::new(set), now: None });
 }
 
-/// The same for a number of at least `least`.
+/// Like [`offer`], for a number that must be at least `least`.
 pub fn offer_number(key: &'static str, least: u64, set: impl Fn(u64) + Send + Sync + 'static) {
     offer(key, move |text| match text.parse::<u64>() {
         Ok(number) if number >= least => {
@@ -48,12 +48,12 @@ pub fn offer_number(key: &'static str, least: u64, set: impl Fn(u64) + Send + Sy
     });
 }
 
-/// What was set since the process started, by key.
+/// Returns the settings changed since the process started, by key.
 pub(crate) fn set() -> BTreeMap<&'static str, Value> {
     live().iter().filter_map(|(key, live)| Some((*key, live.now.clone()?))).collect()
 }
 
-/// Sets what is wanted; the value as it is shown.
+/// Applies a change request and returns the value to display.
 pub(crate) fn take(wish: &Wish) -> Result<Value, (StatusCode, String)> {
     let mut live = live();
     let keys: Vec<&str> = live.keys().copied().collect();

@@ -1,4 +1,4 @@
-//! Logs of a process: lines on stderr, filtered by level and module, for people or for programs.
+//! Process logging to stderr, filtered by level and module, as text or JSON.
 
 use std::str::FromStr;
 use std::time::Duration;
@@ -8,28 +8,28 @@ use tracing_subscriber::{EnvFilter, reload};
 
 use crate::live;
 
-/// What makes a statement wait for so long is worth a line in the log of whichever process it is.
+/// The duration from which any process logs an operation that delays a statement.
 pub const LONG: Duration = Duration::from_millis(250);
 
-/// What is logged when nobody asks for anything else.
+/// The log filter used when none is configured.
 const DEFAULT_FILTER: &str = "info";
-/// The Raft library tells each step of its protocol, and warns twenty times a second while a member is away, so it is to be named to
-/// be heard. What matters of it is told by the metadata group.
+/// The Raft library's log target, which shows only errors unless the filter names it. The library logs every protocol step and
+/// warns twenty times a second while a member is down. The metadata group logs the important events itself.
 const RAFT: &str = "openraft";
 
-/// How a line looks.
+/// The format of log lines.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub enum Format {
-    /// Time, level, module, message, facts.
+    /// Plain text with time, level, module, message and fields.
     #[default]
     Text,
-    /// The same as one JSON object.
+    /// One JSON object per line.
     Json,
 }
 
 impl Format {
-    /// As it is written in flags and files.
+    /// Returns the format's name in flags and configuration files.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -97,7 +97,7 @@ pub fn init_as(filter: Option<&str>, format: Format) {
     }
 }
 
-/// Lets the filter change while the process runs.
+/// Makes the log filter changeable at run time.
 fn offer(reload: impl Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync + 'static) {
     live::offer("log", move |text| {
         let filter = EnvFilter::try_new(without_raft(text))
@@ -107,7 +107,7 @@ fn offer(reload: impl Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync +
     });
 }
 
-/// The filter, with errors alone of the Raft library unless it is named.
+/// Limits the Raft library to errors, unless the filter names it.
 fn without_raft(filter: &str) -> String {
     if filter.contains(RAFT) { filter.to_owned() } else { format!("{filter},{RAFT}=error") }
 }

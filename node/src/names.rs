@@ -1,7 +1,7 @@
-//! Addresses that were given as names, such as `db1.internal:5451`.
+//! Resolves addresses that are configured as host names, such as `db1.internal:5451`.
 //!
-//! A process knows another one by the address that was found behind its name first, or by a stand-in where there was none yet. Where
-//! the other one is may change: a host gets another address, a container another host. So whoever connects asks [`now`].
+//! A process identifies a peer by the address that its name first resolved to, or by a placeholder if it did not resolve. The real
+//! address can change, for example when a container moves. So callers use [`now`] before they connect.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -10,26 +10,26 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// A name is not looked up again sooner.
+/// The minimum interval between lookups of a name.
 const FRESH: Duration = Duration::from_secs(1);
 
 static NAMES: Mutex<BTreeMap<SocketAddr, Named>> = Mutex::new(BTreeMap::new());
 
-/// What is known of a name.
+/// The cached resolution of a host name.
 #[derive(Debug, Clone)]
 struct Named {
-    /// `HOST:PORT`.
+    /// The name, as `HOST:PORT`.
     name: String,
-    /// Where that was last.
+    /// The address that the name last resolved to.
     at: Option<SocketAddr>,
     looked_up: Instant,
 }
 
-/// Finds the address behind `HOST:PORT`, and remembers the name. Where it has several addresses the first IPv4 one counts, so that
-/// processes that are given the same name listen and connect at the same address. May take as long as the system's resolver does.
+/// Resolves `HOST:PORT` and remembers the name. The first IPv4 address is preferred, so that processes given the same name listen
+/// and connect on the same address. Blocks for as long as the system resolver takes.
 ///
 /// # Errors
-/// There is none.
+/// The name has no address.
 pub fn find(name: &str) -> io::Result<SocketAddr> {
     if let Ok(addr) = name.parse() {
         return Ok(addr);
@@ -39,7 +39,7 @@ pub fn find(name: &str) -> io::Result<SocketAddr> {
     Ok(addr)
 }
 
-/// The same for a process that may be away, and its name with it: then a stand-in, which [`now`] knows.
+/// Like [`find`], but returns a placeholder address if the name does not resolve yet. [`now`] resolves the placeholder later.
 #[must_use]
 pub fn find_or_wait(name: &str) -> SocketAddr {
     find(name).unwrap_or_else(|error| {
@@ -50,10 +50,10 @@ pub fn find_or_wait(name: &str) -> SocketAddr {
     })
 }
 
-/// Where to connect for `addr`: the address itself, unless it was found behind a name that is elsewhere by now.
+/// Returns the address to connect to for `addr`: `addr` itself, or the current address of the name that it came from.
 ///
 /// # Errors
-/// It stands for a name that has no address yet.
+/// `addr` is a placeholder for a name that still has no address.
 pub async fn now(addr: SocketAddr) -> io::Result<SocketAddr> {
     let Some(Named { name, at, looked_up }) = names().get(&addr).cloned() else { return Ok(addr) };
     if let Some(at) = at.filter(|_| looked_up.elapsed() < FRESH) {
@@ -69,7 +69,7 @@ pub async fn now(addr: SocketAddr) -> io::Result<SocketAddr> {
     if let Some(moved) = found.filter(|found| at.is_some_and(|at| at != *found)) {
         tracing::info!(name, now = %moved, "a name has another address");
     }
-    // A resolver that is away must not take the cluster with it.
+    // Keep the last known address, so that a DNS outage does not take down the cluster.
     let at = found.or(at);
     if let Some(named) = names().get_mut(&addr) {
         (named.at, named.looked_up) = (at, Instant::now());
@@ -79,7 +79,7 @@ pub async fn now(addr: SocketAddr) -> io::Result<SocketAddr> {
 
 fn choose(found: impl Iterator<Item = SocketAddr>, before: Option<SocketAddr>) -> Option<SocketAddr> {
     let found: Vec<SocketAddr> = found.collect();
-    // The order of several may change with each answer.
+    // Prefer the previous address, because the order of addresses can change with each lookup.
     let same = before.filter(|before| found.contains(before));
     same.or_else(|| found.iter().find(|addr| addr.is_ipv4()).copied()).or_else(|| found.first().copied())
 }
@@ -88,7 +88,7 @@ fn none_found(name: &str) -> io::Error {
     io::Error::new(io::ErrorKind::NotFound, format!("\"{name}\" has no address"))
 }
 
-/// An address of the range 240.0.0.0/4, which no host has.
+/// Returns a placeholder address from the reserved range 240.0.0.0/4.
 fn stand_in(name: &str) -> SocketAddr {
     let (_, port) = name.rsplit_once(':').unwrap_or_default();
     let mut hasher = DefaultHasher::new();
@@ -114,7 +114,7 @@ mod tests {
         let known = find("localhost:5451").expect("in every hosts file");
         assert_eq!(known, addr("127.0.0.1:5451"));
         assert_eq!(now(known).await.expect("the same"), known);
-        // As if it had been elsewhere when the process started.
+        // Pretend that the name had another address when the process started.
         let before = addr("192.0.2.1:5451");
         let looked_up = Instant::now().checked_sub(FRESH).expect("the machine runs for longer");
         names().insert(before, Named { name: "localhost:5451".to_owned(), at: Some(before), looked_up });

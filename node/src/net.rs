@@ -1,7 +1,7 @@
-//! Frames ([`sextant_redo::frame`]) over TCP: bind, connect, read.
+//! Frames ([`sextant_redo::frame`]) over TCP: bind, connect and read.
 //!
-//! A reader hands out whole, checksummed frames and is cancel-safe; bytes that are no frame end the connection, since
-//! nothing tells where the next frame would begin.
+//! A reader returns complete, checksummed frames and is cancel-safe. Invalid data ends the connection, because the start of the
+//! next frame cannot be found.
 
 use std::collections::VecDeque;
 use std::fs::File;
@@ -13,17 +13,18 @@ use sextant_redo::frame::{self, Frame, FrameError};
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::net::{TcpListener, TcpStream};
 
-/// Room made before each read: many small frames by one system call, without holding much for an idle connection.
+/// The buffer space reserved before a read: enough for many small frames per system call, but little for an idle connection to
+/// hold.
 const READ_CHUNK: usize = 64 * 1024;
 
-/// Why a connection gives no more frames. The connection is over; what was received before is whole.
+/// An error that ends a connection. Frames received before it are intact.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum NetError {
-    /// The system's error.
+    /// An I/O error.
     #[error("connection failed: {0}")]
     Io(#[from] std::io::Error),
-    /// The bytes received are no frame.
+    /// The received bytes are not a valid frame.
     #[error(transparent)]
     Frame(#[from] FrameError),
     /// The peer closed between two frames.
@@ -35,16 +36,16 @@ pub enum NetError {
         /// Bytes of the frame that did arrive.
         received: usize,
     },
-    /// The peer has not shown that it belongs to the cluster.
+    /// The peer did not prove that it belongs to the cluster.
     #[error("no process of this cluster: {why}")]
     Stranger {
-        /// What it did instead.
+        /// The reason why authentication failed.
         why: String,
     },
-    /// No answer in time.
+    /// The peer did not answer in time.
     #[error("no answer within {after:?}")]
     TimedOut {
-        /// How long was waited.
+        /// The timeout that expired.
         after: Duration,
     },
 }
@@ -61,11 +62,10 @@ impl NetError {
 #[derive(Debug, thiserror::Error)]
 #[error("cannot listen on {addr} for {what}: {}", self.reason())]
 pub struct BindError {
-    /// The wanted address.
+    /// The address that could not be bound.
     pub addr: SocketAddr,
-    /// What wanted it.
+    /// The purpose of the port, for the error message.
     pub what: String,
-    /// The system's error.
     #[source]
     pub source: std::io::Error,
 }
@@ -90,36 +90,35 @@ impl From<BindError> for std::io::Error {
 /// A connection that was accepted.
 #[derive(Debug)]
 pub enum Accepted {
-    /// To be served.
+    /// A connection to serve.
     Connection(TcpStream, SocketAddr),
-    /// The process may open no more files. To be refused, and closed before the next one is accepted.
+    /// A connection accepted while the process is out of file descriptors. It must be refused and closed before the next accept.
     TooMany(TcpStream, SocketAddr),
 }
 
-/// Accepts connections, also when the process may open no more files: the system would leave clients waiting without a word then.
-/// One file is held in reserve and given up for the connection that is to be refused.
+/// A listener that keeps accepting when the process is out of file descriptors, so that clients get an error instead of hanging.
+/// It holds one descriptor in reserve and releases it for the connection to be refused.
 #[derive(Debug)]
 pub struct Acceptor {
     listener: TcpListener,
-    /// Accepted before, and not served yet.
+    /// Connections that were accepted earlier and are not served yet.
     came: VecDeque<(TcpStream, SocketAddr)>,
     reserve: Option<File>,
 }
 
 impl Acceptor {
-    /// Accepts from `listener`.
     #[must_use]
     pub fn new(listener: TcpListener) -> Acceptor {
         Acceptor { listener, came: VecDeque::new(), reserve: None }
     }
 
-    /// Has these be the first ones.
+    /// Queues connections that were already accepted, to be returned first.
     #[must_use]
     pub fn behind(self, came: impl IntoIterator<Item = (TcpStream, SocketAddr)>) -> Acceptor {
         Acceptor { came: came.into_iter().collect(), ..self }
     }
 
-    /// The next connection. Cancel-safe.
+    /// Accepts the next connection. Cancel-safe.
     pub async fn accept(&mut self) -> std::io::Result<Accepted> {
         if let Some((stream, peer)) = self.came.pop_front() {
             return Ok(Accepted::Connection(stream, peer));
@@ -129,14 +128,14 @@ impl Acceptor {
             match self.listener.accept().await {
                 Ok((stream, peer)) if self.hold_reserve() => return Ok(Accepted::Connection(stream, peer)),
                 Ok((stream, peer)) => return Ok(Accepted::TooMany(stream, peer)),
-                // The connection is still there to be accepted, in place of the reserve.
+                // Release the reserve and retry, because the connection is still in the backlog.
                 Err(error) if is_out_of_files(&error) && self.reserve.take().is_some() => {}
                 Err(error) => return Err(error),
             }
         }
     }
 
-    /// False when the process may open no more files.
+    /// Opens the reserve descriptor if necessary. Returns false if the process is out of file descriptors.
     fn hold_reserve(&mut self) -> bool {
         if self.reserve.is_none() {
             self.reserve = File::open("/dev/null").ok();
@@ -149,7 +148,7 @@ fn is_out_of_files(error: &std::io::Error) -> bool {
     matches!(error.raw_os_error(), Some(libc::EMFILE | libc::ENFILE))
 }
 
-/// Opens a listening port; the error names the address and `what` wanted it.
+/// Opens a listening port. The error names the address and the purpose `what`.
 pub async fn bind(listen: SocketAddr, what: &str) -> Result<TcpListener, BindError> {
     TcpListener::bind(listen).await.map_err(|source| BindError {
         addr: listen,
@@ -158,7 +157,7 @@ pub async fn bind(listen: SocketAddr, what: &str) -> Result<TcpListener, BindErr
     })
 }
 
-/// Connects within `timeout`, without Nagle's delay: every message is a request or reply somebody waits for.
+/// Connects within `timeout`, with Nagle's algorithm disabled because every message is latency-sensitive.
 pub async fn connect(addr: SocketAddr, timeout: Duration) -> Result<TcpStream, NetError> {
     let stream = tokio::time::timeout(timeout, TcpStream::connect(addr))
         .await
@@ -175,13 +174,13 @@ pub struct FrameReader<R> {
 }
 
 impl<R: AsyncRead + Unpin> FrameReader<R> {
-    /// A reader at the start of a frame.
+    /// Creates a reader for a stream that is positioned at the start of a frame.
     pub fn new(inner: R) -> Self {
         FrameReader { inner, buffer: BytesMut::new() }
     }
 
-    /// The next frame; `None` when the peer has closed between two frames. Cancel-safe: bytes that were read stay in
-    /// the buffer.
+    /// Reads the next frame, or returns `None` if the peer closed between frames. Cancel-safe, because partial data stays in the
+    /// buffer.
     pub async fn next(&mut self) -> Result<Option<Frame>, NetError> {
         loop {
             if let Some(frame) = self.buffered()? {
@@ -199,12 +198,12 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         }
     }
 
-    /// The next frame, the peer's closing being an error: for who waits for an answer.
+    /// Reads the next frame and treats a closed connection as an error, for callers that await a reply.
     pub async fn expect_next(&mut self) -> Result<Frame, NetError> {
         self.next().await?.ok_or(NetError::Closed)
     }
 
-    /// A frame that lies whole in the buffer already, without reading.
+    /// Returns the next frame if it is already completely buffered.
     pub fn buffered(&mut self) -> Result<Option<Frame>, NetError> {
         Ok(frame::decode(&mut self.buffer)?)
     }

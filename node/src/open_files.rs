@@ -1,11 +1,11 @@
-//! How many files and connections a process may have open.
+//! The process's limit on open files and connections.
 //!
-//! The usual soft limit, 1024, is there for programs that use select(2), which Sextant does not: every role raises it to the hard
-//! one when it starts.
+//! The usual soft limit of 1024 exists for programs that use select(2). Sextant does not, so every role raises it to the hard
+//! limit at startup.
 
 use std::io;
 
-/// Raises the soft limit to the hard one. Returns how many files may be open from now on, whether that succeeded or not.
+/// Tries to raise the soft limit to the hard limit, and returns the limit now in effect.
 pub fn raise_limit() -> u64 {
     let raised = get().and_then(|mut limit| {
         limit.rlim_cur = limit.rlim_max;
@@ -18,13 +18,13 @@ pub fn raise_limit() -> u64 {
     });
     let limit = limit();
     match raised {
-        Ok(()) => tracing::debug!(limit, "files and connections that may be open"),
-        Err(error) => tracing::warn!(%error, limit, "the limit of open files stays as it was"),
+        Ok(()) => tracing::debug!(limit, "raised the open file limit"),
+        Err(error) => tracing::warn!(%error, limit, "could not raise the open file limit"),
     }
     limit
 }
 
-/// How many files and connections this process may have open.
+/// Returns the current limit on open files and connections.
 #[must_use]
 pub fn limit() -> u64 {
     get().map_or(1024, |limit| limit.rlim_cur)

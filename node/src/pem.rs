@@ -1,4 +1,4 @@
-//! Certificates and keys in PEM files: read with errors that name the file, and looked at again when they have changed.
+//! Reads certificates and keys from PEM files, with errors that name the file, and detects changed files.
 
 use std::net::IpAddr;
 use std::os::unix::fs::MetadataExt;
@@ -13,46 +13,43 @@ use x509_cert::der::Decode;
 use x509_cert::ext::pkix::SubjectAltName;
 use x509_cert::ext::pkix::name::GeneralName;
 
-/// Why there is no TLS. The text names the file.
+/// An error in loading TLS files. The message names the file.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     /// A file cannot be read.
     #[error("cannot read {path}: {source}")]
     Read {
-        /// Which.
         path: PathBuf,
-        /// Why.
         source: std::io::Error,
     },
-    /// A file holds something else.
+    /// A file has invalid content.
     #[error("{path}: {cause}")]
     Content {
-        /// Which.
         path: PathBuf,
-        /// What is wrong.
+        /// A description of the problem.
         cause: String,
     },
 }
 
 impl TlsError {
-    /// What is wrong with what `path` holds.
+    /// Creates an error for invalid content in `path`.
     pub fn content(path: &Path, cause: impl ToString) -> TlsError {
         TlsError::Content { path: path.to_owned(), cause: cause.to_string() }
     }
 }
 
-/// A file's bytes.
+/// Reads a file.
 ///
 /// # Errors
-/// It cannot be read.
+/// The file cannot be read.
 pub fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
     std::fs::read(path).map_err(|source| TlsError::Read { path: path.to_owned(), source })
 }
 
-/// The authorities in a file, for who checks what they signed.
+/// Loads the certificate authorities in a file as trust roots.
 ///
 /// # Errors
-/// It cannot be read, or holds something else.
+/// The file cannot be read or has invalid content.
 pub fn authorities(path: &Path) -> Result<RootCertStore, TlsError> {
     let mut roots = RootCertStore::empty();
     for certificate in certificates(path)? {
@@ -61,10 +58,10 @@ pub fn authorities(path: &Path) -> Result<RootCertStore, TlsError> {
     Ok(roots)
 }
 
-/// The certificates in a file: one at least.
+/// Loads the certificates in a file.
 ///
 /// # Errors
-/// It cannot be read, or holds none.
+/// The file cannot be read or contains no certificate.
 pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&read(path)?).collect();
     match found {
@@ -73,24 +70,24 @@ pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsErro
     }
 }
 
-/// The private key in a file.
+/// Loads the private key in a file.
 ///
 /// # Errors
-/// It cannot be read, or holds none.
+/// The file cannot be read or contains no key.
 pub fn key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {
     PrivateKeyDer::from_pem_slice(&read(path)?).map_err(|error| {
         TlsError::content(path, format!("no private key in PEM without a passphrase: {error}"))
     })
 }
 
-/// Until when a certificate is good; `None` when it cannot be read.
+/// Returns a certificate's expiry time, or `None` if it cannot be parsed.
 #[must_use]
 pub fn ends(certificate: &CertificateDer<'_>) -> Option<SystemTime> {
     let certificate = Certificate::from_der(certificate).ok()?;
     Some(certificate.tbs_certificate().validity().not_after.to_system_time())
 }
 
-/// The host names and addresses that a certificate is for.
+/// Returns the host names and IP addresses in a certificate's subjectAltName.
 #[must_use]
 pub fn hosts(certificate: &CertificateDer<'_>) -> Vec<String> {
     let Ok(certificate) = Certificate::from_der(certificate) else { return Vec::new() };
@@ -107,10 +104,10 @@ pub fn hosts(certificate: &CertificateDer<'_>) -> Vec<String> {
     names.into_iter().flat_map(|(_, names)| names.0).filter_map(host).collect()
 }
 
-/// How a file looked: another one under the same name looks different.
+/// A file's modification time, size and inode, for change detection.
 pub type Stamp = Option<(SystemTime, u64, u64)>;
 
-/// How files look now.
+/// Returns file metadata for change detection.
 pub fn stamps<'a>(paths: impl IntoIterator<Item = &'a Path>) -> Vec<Stamp> {
     let stamp = |path: &Path| {
         let found = std::fs::metadata(path).ok()?;

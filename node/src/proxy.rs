@@ -1,4 +1,4 @@
-//! PROXY protocol, version 2, as HAProxy has it: what a proxy says of its client before the client's first byte.
+//! HAProxy's PROXY protocol, version 2: a header in which a proxy reports its client's address before the client's data.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -6,32 +6,32 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 
-/// No other protocol begins so.
+/// The signature that starts every header.
 const SIGNATURE: [u8; 12] = *b"\r\n\r\n\0\r\nQUIT\n";
-/// Version 2, for a client.
+/// The version and command byte for a connection proxied for a client.
 const PROXY: u8 = 0x21;
-/// Version 2, for the proxy itself: a check of its own.
+/// The version and command byte for the proxy's own connection, such as a health check.
 const LOCAL: u8 = 0x20;
 const TCP4: u8 = 0x11;
 const TCP6: u8 = 0x21;
-/// What follows an address says that, and how, the client's connection is encrypted.
+/// The type of the TLV that describes the client's TLS connection.
 const SSL: u8 = 0x20;
-/// The client has connected over TLS.
+/// The flag that is set if the client connected over TLS.
 const CLIENT_SSL: u8 = 1;
-/// Longest header that is taken; those of well-known proxies have some hundred bytes.
+/// The maximum accepted header size. Common proxies send a few hundred bytes.
 const BYTES_MAX: usize = 4096;
 
 /// A client behind a proxy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Proxied {
-    /// Where it is.
+    /// The client's address.
     pub client: SocketAddr,
-    /// Whether its connection to the proxy is encrypted.
+    /// Whether the client's connection to the proxy is encrypted.
     pub encrypted: bool,
 }
 
 impl Proxied {
-    /// What a proxy sends first. `server`: where the client had connected to.
+    /// Encodes the PROXY header. `server` is the address that the client connected to.
     #[must_use]
     pub fn header(&self, server: SocketAddr) -> Vec<u8> {
         let mut rest = Vec::new();
@@ -48,7 +48,7 @@ impl Proxied {
         };
         rest.extend([client.port(), server.port()].into_iter().flat_map(u16::to_be_bytes));
         if self.encrypted {
-            // Its certificate was not asked for: "not verified".
+            // No client certificate was requested, so report "not verified".
             rest.extend([SSL, 0, 5, CLIENT_SSL, 0, 0, 0, 1]);
         }
         let mut header = SIGNATURE.to_vec();
@@ -58,11 +58,10 @@ impl Proxied {
         header
     }
 
-    /// Reads such a header, if the connection begins with one; `None` if it does not, or if the proxy speaks for itself. Nothing else
-    /// is taken from the connection.
+    /// Reads a PROXY header and nothing beyond it. Returns `None` if there is no header or the connection is the proxy's own.
     ///
     /// # Errors
-    /// The connection is lost, or what begins like a header is none.
+    /// The connection is lost, or the header is malformed.
     pub async fn read(stream: &mut TcpStream) -> io::Result<Option<Proxied>> {
         let mut first = [0];
         if stream.peek(&mut first).await? == 0 || first[0] != SIGNATURE[0] {
@@ -93,13 +92,13 @@ fn parse(family: u8, rest: &[u8]) -> io::Result<Option<Proxied>> {
             let (ip, behind) = addresses.split_first_chunk::<16>().ok_or_else(garbage)?;
             (SocketAddr::new(Ipv6Addr::from(*ip).into(), u16::from_be_bytes([behind[16], behind[17]])), more)
         }
-        // Unix-domain sockets, and what the proxy does not know.
+        // Unix-domain sockets and unspecified families have no usable address.
         _ => return Ok(None),
     };
     Ok(Some(Proxied { client: canonical(client), encrypted: is_encrypted(more) }))
 }
 
-/// Looks through what follows the addresses: type, length, value.
+/// Whether the TLVs after the addresses report a TLS connection.
 fn is_encrypted(mut more: &[u8]) -> bool {
     while let Some(([kind, high, low], rest)) = more.split_first_chunk::<3>() {
         let len = usize::from(u16::from_be_bytes([*high, *low]));
@@ -134,7 +133,7 @@ mod tests {
 
     use super::*;
 
-    /// What is read of a connection that begins with `bytes`, and what is left of it.
+    /// Parses a connection that starts with `bytes`, and returns the result and the unread bytes.
     async fn read(bytes: &[u8]) -> (io::Result<Option<Proxied>>, Vec<u8>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let mut sender = TcpStream::connect(listener.local_addr().expect("bound")).await.expect("connects");

@@ -1,9 +1,9 @@
-//! The words by which an engine gives a router what logs a session in at another engine: see the router's `login` and the engine's
-//! `door::passing`.
+//! Constants for handing a session's SCRAM client key from an engine to a router, which uses it to log in at another engine. See
+//! the router's `login` and the engine's `door::passing`.
 
-/// The setting of a startup packet by which a router names its key.
+/// The startup parameter in which a router sends its public key.
 pub const ASKS: &str = "sextant.router_key";
-/// The status by which the engine answers.
+/// The ParameterStatus in which the engine returns the encrypted client key.
 pub const TELLS: &str = "sextant.login";
-/// What the sealed key is for: nothing else is taken for one.
+/// The HPKE info string, which prevents other ciphertexts from being accepted as a client key.
 pub const PURPOSE: &[u8] = b"sextant client key";

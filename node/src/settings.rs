@@ -1,6 +1,6 @@
-//! With which settings this process runs, and where each comes from: `/config`, for those whom [`Access`] admits.
+//! The `/config` endpoint, which shows this process's settings and their sources to clients that [`Access`] admits.
 //!
-//! What must hold: no secret leaves the process this way, neither the one in use nor the one in the file.
+//! Invariants: it never reveals a secret, whether in use or in the configuration file.
 
 use std::path::PathBuf;
 use std::sync::OnceLock;
@@ -17,77 +17,77 @@ use crate::config;
 use crate::http::Caller;
 use crate::live::{self, Wish};
 
-/// Keys whose values are secrets, or may have one in them.
+/// The keys whose values are or may contain secrets.
 const SECRET: [&str; 2] = ["http_token", "encryption_key_command"];
-/// What is shown in their place.
+/// The placeholder shown instead of a secret.
 const HIDDEN: &str = "(hidden)";
 
 /// Where a setting comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Source {
-    /// Neither file nor flag names it.
+    /// The default, because neither the file nor a flag sets it.
     Default,
     /// The configuration file.
     File,
-    /// A flag, which wins over the file.
+    /// A command-line flag, which overrides the file.
     Flag,
 }
 
 /// A setting as the process uses it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Setting {
-    /// Its key in the file.
+    /// The setting's key in the configuration file.
     pub key: String,
     /// The value; null where nothing is set.
     pub value: Value,
-    /// What flag or file say, from which the value was made.
+    /// The raw value from the flag or file, from which `value` was derived.
     #[serde(skip)]
     pub said: Value,
-    /// Where it comes from.
+    /// The source of the value.
     pub source: Source,
-    /// What the file has now, if that is something else.
+    /// The file's current value, if it differs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub differs: Option<Difference>,
-    /// It was set since the process started.
+    /// Whether the setting was changed at run time.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub live: bool,
 }
 
-/// What a file has that is not so in the process.
+/// A difference between the configuration file and the running process.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Difference {
-    /// The value; null where the file has none.
+    /// The value in the file, or null if it has none.
     pub file: Value,
-    /// How that came, and what to do.
+    /// Why the values differ, and what to do.
     pub why: String,
 }
 
 /// The settings of this process.
 #[derive(Debug)]
 pub struct Settings {
-    /// Its role.
+    /// The process's role.
     pub role: &'static str,
-    /// Its configuration file.
+    /// The path of the configuration file.
     pub file: Option<PathBuf>,
-    /// What that had when the process started.
+    /// The file's contents when the process started.
     pub then: Map<String, Value>,
-    /// In the order in which they are shown.
+    /// The settings, in display order.
     pub settings: Vec<Setting>,
-    /// Who may see them.
+    /// The policy that controls access to the settings.
     pub access: Access,
 }
 
 static SETTINGS: OnceLock<Settings> = OnceLock::new();
 
-/// Shows them at `/config` from now on. The first call counts.
+/// Publishes the settings at `/config`. Only the first call has an effect.
 pub fn publish(settings: Settings) {
-    // Refused when there are some already.
+    // Later calls fail, which is harmless.
     let _ = SETTINGS.set(settings);
 }
 
 impl Settings {
-    /// What is shown, beside what the file has `now`.
+    /// Returns the settings to display, compared with the file's current contents `now`.
     fn shown(&self, now: Option<&Map<String, Value>>) -> Vec<Setting> {
         let set = live::set();
         let compared = self.settings.iter().cloned().map(|setting| {
@@ -117,7 +117,7 @@ impl Settings {
     }
 }
 
-/// A value as people write it.
+/// Formats a value as plain text.
 #[must_use]
 pub fn text(value: &Value) -> String {
     match value {
@@ -139,7 +139,7 @@ fn hide(setting: Setting) -> Setting {
     Setting { value: hidden(setting.value), differs, ..setting }
 }
 
-/// An address such as `s3://key:secret@host/path` without what stands before the host.
+/// Hides the credentials in a URL such as `s3://key:secret@host/path`.
 fn without_password(text: &str) -> String {
     let Some((scheme, rest)) = text.split_once("://") else { return text.to_owned() };
     let (host, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
@@ -153,7 +153,7 @@ fn json(status: StatusCode, body: &Value) -> Response {
     (status, [(header::CONTENT_TYPE, "application/json")], body.to_string()).into_response()
 }
 
-/// Answers a POST to `/config`: sets one that may change while the process runs.
+/// Handles a POST to `/config`, which changes a setting at run time.
 pub(crate) async fn set(
     ConnectInfo(caller): ConnectInfo<Caller>,
     headers: HeaderMap,
@@ -163,7 +163,7 @@ pub(crate) async fn set(
     if let Err((status, why)) = access.check(caller, &headers) {
         return json(status, &json!({ "error": why }));
     }
-    // A page in a browser cannot say so of what it sends elsewhere.
+    // Require JSON, because a web page cannot send that content type cross-origin without a preflight.
     let is_json =
         headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind.as_bytes() == b"application/json");
     let wish: Wish = match serde_json::from_slice(&body) {
@@ -186,7 +186,7 @@ pub(crate) async fn set(
     }
 }
 
-/// Answers `/config`.
+/// Handles a GET of `/config`.
 pub(crate) async fn answer(ConnectInfo(caller): ConnectInfo<Caller>, headers: HeaderMap) -> Response {
     let Some(settings) = SETTINGS.get() else {
         return json(StatusCode::NOT_FOUND, &json!({ "error": "this process does not tell its settings" }));
@@ -194,7 +194,7 @@ pub(crate) async fn answer(ConnectInfo(caller): ConnectInfo<Caller>, headers: He
     if let Err((status, why)) = settings.access.check(caller, &headers) {
         return json(status, &json!({ "error": why }));
     }
-    // On a thread for blocking work, like /metrics: the one thread of a storage node goes on serving.
+    // Read on a blocking thread, so that a storage node's single thread keeps serving.
     let read = || settings.file.as_deref().map(config::load::<Map<String, Value>>).transpose();
     let (now, problem) = match tokio::task::spawn_blocking(read).await {
         Ok(Ok(now)) => (now, None),

@@ -1,4 +1,4 @@
-//! How a process learns that it should stop.
+//! Signal handling for graceful shutdown.
 
 use std::future::Future;
 
@@ -7,8 +7,8 @@ use tokio::sync::oneshot;
 
 use crate::BoxFuture;
 
-/// Resolves at the first SIGINT or SIGTERM after the first poll. From then on these signals no longer end the process
-/// by themselves: the caller stops in its own order.
+/// Waits for the first SIGINT or SIGTERM after the first poll. From then on these signals no longer kill the process, so the
+/// caller must shut down.
 pub async fn signal() {
     let (interrupt, terminate) = (listen(SignalKind::interrupt()), listen(SignalKind::terminate()));
     match (interrupt, terminate) {
@@ -25,7 +25,7 @@ pub async fn signal() {
     }
 }
 
-/// The same for a server: SIGHUP, which a closed terminal or a log rotation sends, does not end it either.
+/// Like [`signal`], but also keeps SIGHUP (from a closed terminal or log rotation) from killing the server.
 pub async fn server_signal() {
     let ignore_hangups = async {
         if let Ok(mut hangup) = listen(SignalKind::hangup()) {
@@ -47,16 +47,16 @@ pub fn ignore_hangups() {
     unsafe { libc::signal(libc::SIGHUP, libc::SIG_IGN) };
 }
 
-/// Runs a service until it ends by itself, or until `shutdown` resolves and the service, which is told, has stopped.
+/// Runs a service until it ends. When `shutdown` completes, signals the service and waits for it to stop.
 ///
-/// `start` gets a future that resolves when it is to stop. What it returns is boxed, see [`BoxFuture`].
+/// `start` receives a future that completes when the service must stop. It returns a boxed future; see [`BoxFuture`].
 pub async fn relay<T>(
     shutdown: impl Future<Output = ()>,
     start: impl FnOnce(BoxFuture<'static, ()>) -> BoxFuture<'static, T>,
 ) -> T {
     let (stop, stopped) = oneshot::channel::<()>();
     let mut service = start(Box::pin(async move {
-        // Nothing is sent: it resolves when the sender is dropped.
+        // This completes when the sender is dropped.
         let _ = stopped.await;
     }));
     tokio::select! {
@@ -66,16 +66,16 @@ pub async fn relay<T>(
     service.await
 }
 
-/// Has the kernel send SIGKILL to this process when `parent`, the process that started it, ends in whatever way.
+/// Asks the kernel to send SIGKILL to this process when its parent process `parent` exits for any reason.
 ///
-/// Returns false when `parent` is already gone, in which case no signal would ever come and the caller should exit.
-/// To be called first thing in `main`. The parent must have started this process from a thread that lives as long as
-/// it does: the kernel watches the thread (prctl(2), PR_SET_PDEATHSIG).
+/// Returns false if `parent` has already exited, in which case the caller should exit. Call this first in `main`. The parent must
+/// have spawned this process from a thread that lives as long as the parent, because the kernel watches that thread (prctl(2),
+/// PR_SET_PDEATHSIG).
 #[must_use]
 pub fn die_with_parent(parent: u32) -> bool {
     // SAFETY: prctl with PR_SET_PDEATHSIG takes one integer and touches no memory of this process.
     let set = unsafe { libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL as libc::c_ulong) };
-    // Asked only after prctl: a parent that ended before it leaves this process with another parent.
+    // Check after prctl, because a parent that exited earlier has left this process reparented.
     set == 0 && std::os::unix::process::parent_id() == parent
 }
 

@@ -1,4 +1,4 @@
-//! Whether somebody serves PostgreSQL's clients at an address. An engine that rests wakes up by the question.
+//! Probes whether a PostgreSQL server answers at an address. The probe also wakes a paused engine.
 
 use std::time::Duration;
 
@@ -10,10 +10,10 @@ use crate::net::NetError;
 /// Length and code of PostgreSQL's SSLRequest: the shortest message that a server answers.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
 
-/// Waits at most `within` for an answer.
+/// Sends an SSLRequest and waits up to `within` for the response.
 ///
 /// # Errors
-/// Nobody listens, or whoever does says nothing in time.
+/// The connection fails, or the server does not respond in time.
 pub async fn ask(address: impl ToSocketAddrs, within: Duration) -> Result<(), NetError> {
     let asked = async {
         let mut stream = TcpStream::connect(address).await?;

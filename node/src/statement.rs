@@ -1,7 +1,7 @@
-//! Which statement a task works for, so that lines in the logs of several processes can be joined by its id.
+//! A task-local statement ID, for correlating log lines across processes.
 //!
-//! Whatever asks storage for something need not be told for whom: it asks here. An id is drawn when somebody first wants to know it,
-//! so a statement that finds everything in the cache costs none.
+//! Code that sends storage requests reads the ID here instead of receiving it as an argument. IDs are allocated lazily, so a
+//! statement that only hits the cache uses none.
 
 use std::cell::Cell;
 use std::sync::LazyLock;
@@ -10,7 +10,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 pub use sextant_redo::StatementId;
 
-/// Begins somewhere else in each process: yesterday's ids are in the logs, too.
+/// The next ID. It starts at a time-dependent value, so that it is unlikely to repeat IDs from earlier logs.
 static NEXT: LazyLock<AtomicU32> = LazyLock::new(|| {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     AtomicU32::new((since.as_millis() as u32).wrapping_mul(0x9E37_79B1))
@@ -20,12 +20,12 @@ tokio::task_local! {
     static CURRENT: Cell<Option<StatementId>>;
 }
 
-/// Runs a session, whose statements have ids.
+/// Runs a session with statement ID tracking enabled.
 pub async fn named<T>(session: impl Future<Output = T>) -> T {
     CURRENT.scope(Cell::default(), session).await
 }
 
-/// Does a part of a statement's work outside of its session.
+/// Runs `work` under a statement's ID, outside that statement's session.
 pub async fn on_behalf_of<T>(statement: Option<StatementId>, work: impl Future<Output = T>) -> T {
     match statement {
         Some(_) => CURRENT.scope(Cell::new(statement), work).await,
@@ -33,7 +33,7 @@ pub async fn on_behalf_of<T>(statement: Option<StatementId>, work: impl Future<O
     }
 }
 
-/// The statement that this task works for; `None` outside of a session.
+/// Returns the ID of this task's statement, allocating it on first use. Returns `None` outside a session.
 #[must_use]
 pub fn current() -> Option<StatementId> {
     let name = |current: &Cell<Option<StatementId>>| {
@@ -44,7 +44,7 @@ pub fn current() -> Option<StatementId> {
     CURRENT.try_with(name).ok().flatten()
 }
 
-/// The session's next statement begins.
+/// Clears the ID at the start of the session's next statement.
 pub fn next() {
     let _ = CURRENT.try_with(|current| current.set(None));
 }

@@ -1,30 +1,30 @@
-//! How often something is tried that may be in vain: every time while it succeeds, and ever more rarely while it does not.
+//! Exponential backoff for optional work: it is attempted every time while it succeeds, and less and less often while it fails.
 
-/// After so many tries in a row in vain the pause grows no more: 127 times.
+/// The number of consecutive failures at which the backoff stops growing, at 127 skipped opportunities.
 const IN_VAIN_MAX: u32 = 7;
 
-/// After each try in vain it is left out for twice as many times as after the one before, down to one try in 128.
+/// A backoff that doubles the number of skipped opportunities after each failure, down to one attempt in 128.
 #[derive(Debug, Default)]
 pub struct Tries {
-    /// Tries in a row that were in vain.
+    /// The number of consecutive failures.
     in_vain: u32,
-    /// So many times it is left out.
+    /// The number of opportunities still to skip.
     pause: u32,
 }
 
 impl Tries {
-    /// True when it is to be tried this time.
+    /// Whether to make an attempt this time.
     #[must_use]
     pub fn is_due(&self) -> bool {
         self.pause == 0
     }
 
-    /// One more time has gone by, whether it was tried or not.
+    /// Counts one opportunity, whether or not an attempt was made.
     pub fn pass(&mut self) {
         self.pause = self.pause.saturating_sub(1);
     }
 
-    /// It was tried.
+    /// Records the outcome of an attempt.
     pub fn learn(&mut self, succeeded: bool) {
         self.in_vain = if succeeded { 0 } else { (self.in_vain + 1).min(IN_VAIN_MAX) };
         self.pause = (1 << self.in_vain) - 1;
@@ -35,7 +35,7 @@ impl Tries {
 mod tests {
     use super::*;
 
-    /// How many of `times` times it is tried with that success.
+    /// Returns the number of attempts made in `times` opportunities, each with the given outcome.
     fn tried(tries: &mut Tries, times: usize, succeeds: bool) -> usize {
         let due = (0..times).filter(|_| {
             let due = tries.is_due();

@@ -1,10 +1,10 @@
-//! What this process uses of its machine.
+//! This process's CPU and memory usage.
 
 use std::mem::MaybeUninit;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// Processor time so far, of all threads.
+/// Returns the CPU time that all threads have used so far.
 #[must_use]
 pub fn processor_time() -> Duration {
     let mut usage = MaybeUninit::<libc::rusage>::uninit();
@@ -23,12 +23,12 @@ pub fn processor_time() -> Duration {
 
 static COLLECT: OnceLock<fn()> = OnceLock::new();
 
-/// Says how the program's allocator gives memory that is not in use back to the system. The first word counts.
+/// Registers the function that makes the allocator release unused memory. Only the first call has an effect.
 pub fn collects_memory_by(collect: fn()) {
     let _ = COLLECT.set(collect);
 }
 
-/// Has memory that is not in use given back to the system, if the program has said how.
+/// Releases unused memory to the operating system, if a function for that is registered.
 pub fn give_memory_back() {
     if let Some(collect) = COLLECT.get() {
         collect();

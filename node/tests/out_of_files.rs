@@ -1,4 +1,4 @@
-//! A process that may open no more files. Alone in its file: the limit is the whole process's.
+//! Tests running out of file descriptors. The test has its own binary, because the limit is process-wide.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ async fn clients_beyond_the_limit_are_refused_at_once_and_served_when_others_lef
     // Both ends are open in this process.
     while refused < 3 {
         let Ok(client) = TcpStream::connect(addr).await else {
-            // No room for this end either: makes some, but not for both.
+            // The client's end has no descriptor either. Free one, which is not enough for both ends.
             let (client, _) = served.pop().expect("some were served");
             halves.push(client);
             continue;

@@ -1,5 +1,5 @@
-//! Applying a record to a page. Total: whatever the bytes, the answer is a changed page or a typed error, and after an
-//! error the page is unchanged.
+//! Applies a redo record to a page. It never panics: any input produces a changed page or a typed error, and an error leaves the
+//! page unchanged.
 
 use crate::codec::DecodeError;
 use crate::record::Record;
@@ -17,7 +17,7 @@ pub enum ApplyError {
         /// The record's LSN.
         record: Lsn,
     },
-    /// A record of the page's chain between page and record is missing.
+    /// A record between the page's LSN and this record is missing from the page's chain.
     #[error("record {record:?} follows {expected:?} on its page, but the page is at {page_lsn:?}")]
     Gap {
         /// Page LSN.
@@ -32,7 +32,7 @@ pub enum ApplyError {
     Malformed(#[from] DecodeError),
 }
 
-/// Applies one record: the page must be where the record's page back-link says.
+/// Applies one record. The page's LSN must equal the record's page back-link.
 pub fn apply(record: &Record<'_>, target: &mut [u8; PAGE_SIZE]) -> Result<(), ApplyError> {
     let page_lsn = page::lsn(target);
     let lsn = record.links.lsn;
@@ -44,7 +44,7 @@ pub fn apply(record: &Record<'_>, target: &mut [u8; PAGE_SIZE]) -> Result<(), Ap
     }
     let mut patches = record.patches();
     let first = patches.next().transpose()?;
-    // All of them are known to be good before the first one changes the page.
+    // Validate all patches before the first one changes the page.
     for patch in patches.clone() {
         patch?;
     }

@@ -1,9 +1,9 @@
-//! A batch: a run of records of one protection group, consecutive in its segment chain. It is encoded once by the
-//! writer; the same bytes go to all six segments and from each onto its disk, and later to peers.
+//! A batch: a run of records of one protection group, consecutive in its segment chain. The writer encodes it once, and the same
+//! bytes go to all six segments, onto their disks, and later to peers.
 //!
 //! ```text
 //! 0..4    magic "SXB1"
-//! 4..8    bytes of records behind the header, u32
+//! 4..8    bytes of records after the header, u32
 //! 8..16   volume, u64
 //! 16..20  protection group, u32
 //! 20..24  number of records, u32
@@ -13,12 +13,12 @@
 //! 48..56  LSN of the last record, u64
 //! 56..64  VDL when the batch was sealed, u64: everything at or below was durable then
 //! 64..72  PGMRPL when the batch was sealed, u64: no reader has a lower read point
-//! 72..76  second in which the batch was sealed, u32: Unix time by the writer's clock, 0 where it is not known
+//! 72..76  second in which the batch was sealed, u32: Unix time by the writer's clock, 0 if unknown
 //! 76..80  CRC32C of bytes 0..76 and of the records, u32
 //! 80..    records
 //! ```
 //!
-//! The last patch of the last record may give the microsecond within that second: see [`Batch::sealed_at`].
+//! The last patch of the last record may hold the microsecond within that second: see [`Batch::sealed_at`].
 
 use bytes::{Bytes, BytesMut};
 
@@ -30,23 +30,23 @@ use crate::{Lsn, PageId, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 /// First bytes of every batch.
 pub const BATCH_MAGIC: [u8; 4] = *b"SXB1";
-/// Bytes before the records.
+/// The size of the batch header, in bytes.
 pub const BATCH_HEADER: usize = 80;
 /// Largest accepted batch, header included. A writer seals well below it.
 pub const MAX_BATCH: usize = 4 * 1024 * 1024;
 
 const CRC_AT: usize = 76;
-/// Bytes of the shortest record: its length, its flags and five numbers.
+/// The size of the shortest record: its length, its flags and five numbers.
 const RECORD_MIN: usize = 7;
 const MICROS: u64 = 1_000_000;
-/// The most bytes that the patch with a batch's microsecond takes.
+/// The maximum size of the patch that holds a batch's microsecond.
 const TIME_PATCH_MAX: usize = 5;
 
-/// What is wrong with a batch.
+/// An error in decoding a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum BatchError {
-    /// No batch starts here.
+    /// The data does not start with the batch magic number.
     #[error("no batch starts here: magic is {found:02x?}")]
     Magic {
         /// The first four bytes.
@@ -55,9 +55,7 @@ pub enum BatchError {
     /// The checksum does not match.
     #[error("batch checksum is {stored:#010x} but its bytes give {computed:#010x}")]
     Checksum {
-        /// As found.
         stored: u32,
-        /// As computed.
         computed: u32,
     },
     /// Too short, too long or malformed.
@@ -66,19 +64,19 @@ pub enum BatchError {
     /// Header and records contradict each other.
     #[error("batch header and records disagree on {what}")]
     Inconsistent {
-        /// On what.
+        /// The property on which they disagree.
         what: &'static str,
     },
 }
 
-/// The fixed part in front of the records.
+/// The fixed-size header that precedes a batch's records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BatchHeader {
-    /// Bytes of records.
+    /// The total size of the records, in bytes.
     pub body_len: u32,
-    /// Whose log this is.
+    /// The volume and protection group that the records belong to.
     pub segment: SegmentId,
-    /// How many records.
+    /// The number of records.
     pub records: u32,
     /// The writer's volume epoch.
     pub epoch: VolumeEpoch,
@@ -88,16 +86,16 @@ pub struct BatchHeader {
     pub first: Lsn,
     /// LSN of the last record.
     pub last: Lsn,
-    /// VDL when sealed.
+    /// The VDL when the batch was sealed.
     pub vdl: Lsn,
-    /// PGMRPL when sealed.
+    /// The PGMRPL when the batch was sealed.
     pub pgmrpl: Lsn,
-    /// The second in which it was sealed: Unix time by the writer's clock, which may leap. 0 where it is not known.
+    /// The Unix time in seconds at which the batch was sealed, or 0 if unknown. It comes from the writer's clock, which may jump.
     pub second: u32,
 }
 
 impl BatchHeader {
-    /// Bytes of the whole batch.
+    /// Returns the size of the whole batch, in bytes.
     #[must_use]
     pub fn total_len(&self) -> usize {
         BATCH_HEADER + self.body_len as usize
@@ -130,7 +128,7 @@ impl BatchHeader {
         Ok(header)
     }
 
-    /// Writes the header in front of its records, which lie in `batch` behind the room for it, with the checksum of both.
+    /// Writes the header, with the checksum of header and records, into the space reserved at the start of `batch`.
     pub fn seal(&self, batch: &mut [u8]) {
         batch[..BATCH_HEADER].copy_from_slice(&self.encode());
         let crc = checksum(batch);
@@ -157,16 +155,15 @@ fn checksum(bytes: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&bytes[..CRC_AT]), &bytes[BATCH_HEADER..])
 }
 
-/// Where a record lies in its batch, and what a page index needs to know of it.
+/// A record's location in its batch, with the fields that a page index needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RecordAt {
-    /// Its LSN.
     pub lsn: Lsn,
-    /// The page it changes.
+    /// The page that the record changes.
     pub page: PageId,
-    /// Where it starts in [`Batch::bytes`].
+    /// The record's offset in [`Batch::bytes`].
     pub start: u32,
-    /// Bytes of it.
+    /// The record's size, in bytes.
     pub len: u32,
     /// CRC32C of these bytes, so that one record can be read back and trusted without its whole batch.
     pub crc: u32,
@@ -181,8 +178,8 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// Takes the batch at the start of `bytes` and checks all of it: magic, checksum, every record, and that the
-    /// records form one unbroken segment chain from `prev_pg` to `last`. Bytes behind the batch are ignored.
+    /// Decodes and validates the batch at the start of `bytes`: magic, checksum, every record, and an unbroken segment chain from
+    /// `prev_pg` to `last`. Trailing bytes are ignored.
     pub fn decode(bytes: &Bytes) -> Result<Batch, BatchError> {
         let header = BatchHeader::decode(bytes)?;
         if bytes.len() < header.total_len() {
@@ -199,25 +196,25 @@ impl Batch {
         Ok(Batch { header, bytes, contents })
     }
 
-    /// The header.
     #[must_use]
     pub fn header(&self) -> &BatchHeader {
         &self.header
     }
 
-    /// The whole batch as it travels and as it lies on disk.
+    /// Returns the encoded batch, as sent and as stored on disk.
     #[must_use]
     pub fn bytes(&self) -> &Bytes {
         &self.bytes
     }
 
-    /// Where the records lie, in order. Found while they were verified, so that applying them need not parse them again.
+    /// Returns the records' locations in order. They are collected during validation, so that applying them needs no second parse.
     #[must_use]
     pub fn contents(&self) -> &[RecordAt] {
         &self.contents
     }
 
-    /// When it was sealed, as Unix time in microseconds. If the writer gave only the second, the end of that second.
+    /// Returns when the batch was sealed, as Unix time in microseconds. If only the second was recorded, returns the end of that
+    /// second.
     #[must_use]
     pub fn sealed_at(&self) -> Option<u64> {
         let last = self.contents.last().filter(|_| self.header.second > 0)?;
@@ -226,17 +223,17 @@ impl Batch {
         Some(u64::from(self.header.second) * MICROS + microsecond.map_or(MICROS - 1, u64::from))
     }
 
-    /// The records, each with its byte range inside [`Batch::bytes`].
+    /// Iterates over the records, each with its byte range in [`Batch::bytes`].
     #[must_use]
     pub fn records(&self) -> BatchRecords<'_> {
         BatchRecords::new(&self.header, &self.bytes)
     }
 }
 
-/// Walks the records of a batch and checks that they are what its header says.
+/// Checks a batch's records against its header and returns their locations.
 fn checked_contents(header: &BatchHeader, bytes: &[u8]) -> Result<Vec<RecordAt>, BatchError> {
     let inconsistent = |what| Err(BatchError::Inconsistent { what });
-    // The count may be wrong: no more memory is asked for than the shortest records would need.
+    // The count is untrusted, so cap the allocation at the number of records that could fit.
     let mut contents = Vec::with_capacity((header.records as usize).min(bytes.len() / RECORD_MIN));
     let (mut last, mut chain) = (Lsn::ZERO, header.prev_pg);
     for located in BatchRecords::new(header, bytes) {
@@ -249,7 +246,7 @@ fn checked_contents(header: &BatchHeader, bytes: &[u8]) -> Result<Vec<RecordAt>,
             return inconsistent("the segment chain");
         }
         (last, chain) = (lsn, lsn);
-        // MAX_BATCH bounds both.
+        // Both values fit in u32, because they are bounded by MAX_BATCH.
         let (start, len) = (range.start as u32, range.len() as u32);
         contents.push(RecordAt { lsn, page: record.page, start, len, crc: crc32c::crc32c(&bytes[range]) });
     }
@@ -272,7 +269,7 @@ pub struct BatchRecords<'a> {
 }
 
 impl<'a> BatchRecords<'a> {
-    /// Over the records behind the header in `bytes`, which is a whole batch.
+    /// Creates an iterator over the records of `bytes`, which is a complete batch.
     #[must_use]
     pub fn new(header: &BatchHeader, bytes: &'a [u8]) -> Self {
         let records = bytes.get(BATCH_HEADER..header.total_len()).unwrap_or(&[]);
@@ -308,7 +305,7 @@ impl<'a> Iterator for BatchRecords<'a> {
     }
 }
 
-/// A batch being filled. Records are encoded into it once; sealing writes the header in front of them.
+/// A batch under construction. Each record is encoded once, and sealing writes the header before them.
 #[derive(Debug)]
 pub struct BatchBuilder {
     segment: SegmentId,
@@ -323,26 +320,26 @@ pub struct BatchBuilder {
 }
 
 impl BatchBuilder {
-    /// An empty batch of `segment`, written under `epoch`.
+    /// Creates an empty batch for `segment`, written under `epoch`.
     #[must_use]
     pub fn new(segment: SegmentId, epoch: VolumeEpoch) -> BatchBuilder {
         let (bytes, zero) = (vec![0; BATCH_HEADER], Lsn::ZERO);
         BatchBuilder { segment, epoch, bytes, records: 0, prev_pg: zero, first: zero, last: zero, last_at: 0 }
     }
 
-    /// True before the first record.
+    /// Whether the batch has no records.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.records == 0
     }
 
-    /// Bytes so far, header included.
+    /// Returns the current size in bytes, including the header.
     #[must_use]
     pub fn len(&self) -> usize {
         self.bytes.len()
     }
 
-    /// LSN of the last record so far.
+    /// Returns the LSN of the last record added.
     #[must_use]
     pub fn last(&self) -> Lsn {
         self.last
@@ -361,12 +358,12 @@ impl BatchBuilder {
         len
     }
 
-    /// Seals the batch, without a second, and leaves an empty one of the same segment and epoch behind.
+    /// Seals the batch without a timestamp, and resets the builder to an empty batch with the same segment and epoch.
     pub fn seal(&mut self, vdl: Lsn, pgmrpl: Lsn) -> (BatchHeader, Bytes) {
         self.seal_in(0, vdl, pgmrpl)
     }
 
-    /// The same at a Unix time in microseconds, which [`Batch::sealed_at`] gives back; 0 if the time is not known.
+    /// Like [`BatchBuilder::seal`], but records a Unix time in microseconds (0 if unknown), which [`Batch::sealed_at`] returns.
     pub fn seal_at(&mut self, micros: u64, vdl: Lsn, pgmrpl: Lsn) -> (BatchHeader, Bytes) {
         let second = u32::try_from(micros / MICROS).unwrap_or(0);
         if second > 0 && !self.is_empty() {
@@ -397,7 +394,7 @@ impl BatchBuilder {
         }
     }
 
-    /// The same in a second that is told (see [`BatchHeader::second`]).
+    /// Like [`BatchBuilder::seal`], but records the given second (see [`BatchHeader::second`]).
     pub fn seal_in(&mut self, second: u32, vdl: Lsn, pgmrpl: Lsn) -> (BatchHeader, Bytes) {
         let header = BatchHeader {
             body_len: u32::try_from(self.bytes.len() - BATCH_HEADER).unwrap_or(u32::MAX),
@@ -417,8 +414,8 @@ impl BatchBuilder {
     }
 }
 
-/// A copy of `batch` that ends at `last` (which must be one of its LSNs, not the last): what stays of a batch that a
-/// truncation range cuts in two, for peers that must not be sent the void part.
+/// Returns a copy of `batch` that ends at `last`, which must be one of its LSNs but not the final one. It is used when a
+/// truncation range splits a batch, so that peers are not sent the void part.
 pub fn cut_after(batch: &Batch, last: Lsn) -> Option<Bytes> {
     let mut end = None;
     let mut records = 0;
@@ -447,7 +444,7 @@ mod tests {
     fn the_seal_time_comes_back_and_changes_no_page() {
         let segment = SegmentId { volume: VolumeId(1), pg: PgId(0) };
         let links = RecordLinks { lsn: Lsn(9), is_cpl: true, ..RecordLinks::default() };
-        // Around the length at which a record's length takes another byte.
+        // Test lengths around the point where the record's length varint grows by a byte.
         for (len, microsecond) in (100..135).zip([0, 1, 255, 256, 999_999].into_iter().cycle()) {
             let mut mtr = Mtr::default();
             let change = mtr.add_page(PageId(3), Lsn::ZERO);

@@ -1,24 +1,24 @@
-//! What batches of log are called in the logs of all processes, so that a commit that took long can be followed from the engine to
-//! the storage nodes. All of them know the name anyway: nothing is added to the wire.
+//! Names for log batches in process logs, so that a slow commit can be traced from the engine to the storage nodes. Every process
+//! derives the name from the batch, so nothing is added to the wire format.
 
 use std::fmt::{self, Display, Formatter};
 
 use crate::{BatchHeader, Lsn, PgId};
 
-/// Names in one line of a log; of more only the number is told.
+/// The maximum number of names in one log line. Further batches are only counted.
 const LISTED_MAX: usize = 32;
 
-/// Protection group and last record: `0:8812345`.
+/// A batch's name: its protection group and last LSN, such as `0:8812345`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BatchName {
-    /// Whose log it is.
+    /// The batch's protection group.
     pub pg: PgId,
-    /// Its last record.
+    /// The LSN of the batch's last record.
     pub last: Lsn,
 }
 
 impl BatchName {
-    /// Several names as one word, `0:8812345,1:8812401`.
+    /// Formats several names as one word, such as `0:8812345,1:8812401`.
     #[must_use]
     pub fn list(names: impl IntoIterator<Item = BatchName>) -> String {
         let mut names = names.into_iter();

@@ -1,7 +1,7 @@
-//! Little-endian fixed-width numbers and LEB128 varints over byte slices. Reading is total: short or malformed input
-//! is a [`DecodeError`], never a panic.
+//! Encodes and decodes little-endian fixed-width numbers and LEB128 varints. Short or malformed input produces a [`DecodeError`],
+//! never a panic.
 
-/// Input that ends too early or says something impossible.
+/// An error for truncated or invalid input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DecodeError {
@@ -14,7 +14,7 @@ pub enum DecodeError {
     /// A tag that no version of the format has.
     #[error("unknown {what} tag {tag}")]
     UnknownTag {
-        /// What was being read.
+        /// The name of the item being decoded.
         what: &'static str,
         /// The tag found.
         tag: u64,
@@ -22,13 +22,13 @@ pub enum DecodeError {
     /// A value outside its allowed range.
     #[error("{what} is out of range")]
     OutOfRange {
-        /// What was being read.
+        /// The name of the item being decoded.
         what: &'static str,
     },
     /// Bytes are left over after a complete value.
     #[error("{extra} bytes left over after the message")]
     TrailingBytes {
-        /// How many.
+        /// The number of leftover bytes.
         extra: usize,
     },
 }
@@ -40,26 +40,26 @@ pub struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Reads from the start of `bytes`.
+    /// Creates a reader at the start of `bytes`.
     #[must_use]
     pub fn new(bytes: &'a [u8]) -> Self {
         Reader { rest: bytes }
     }
 
-    /// Bytes not read yet.
+    /// Returns the number of unread bytes.
     #[must_use]
     pub fn remaining(&self) -> usize {
         self.rest.len()
     }
 
-    /// True when everything was read.
+    /// Whether all bytes have been read.
     #[must_use]
     #[inline]
     pub fn is_empty(&self) -> bool {
         self.rest.is_empty()
     }
 
-    /// The next `n` bytes.
+    /// Reads the next `n` bytes.
     #[inline]
     pub fn bytes(&mut self, n: usize) -> Result<&'a [u8], DecodeError> {
         let (head, tail) = self.rest.split_at_checked(n).ok_or(DecodeError::Truncated)?;
@@ -73,32 +73,32 @@ impl<'a> Reader<'a> {
         Ok(*head)
     }
 
-    /// One byte.
+    /// Reads one byte.
     pub fn u8(&mut self) -> Result<u8, DecodeError> {
         Ok(self.array::<1>()?[0])
     }
 
-    /// Two bytes, little-endian.
+    /// Reads a little-endian `u16`.
     pub fn u16(&mut self) -> Result<u16, DecodeError> {
         Ok(u16::from_le_bytes(self.array()?))
     }
 
-    /// Four bytes, little-endian.
+    /// Reads a little-endian `u32`.
     pub fn u32(&mut self) -> Result<u32, DecodeError> {
         Ok(u32::from_le_bytes(self.array()?))
     }
 
-    /// Eight bytes, little-endian.
+    /// Reads a little-endian `u64`.
     pub fn u64(&mut self) -> Result<u64, DecodeError> {
         Ok(u64::from_le_bytes(self.array()?))
     }
 
-    /// Sixteen bytes, little-endian.
+    /// Reads a little-endian `u128`.
     pub fn u128(&mut self) -> Result<u128, DecodeError> {
         Ok(u128::from_le_bytes(self.array()?))
     }
 
-    /// A LEB128 varint of at most 64 bits.
+    /// Reads a LEB128 varint of at most 64 bits.
     #[inline]
     pub fn varint(&mut self) -> Result<u64, DecodeError> {
         match *self.rest {
@@ -114,7 +114,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The same, all bytes of it at once where eight are there and it has no more.
+    /// Reads a longer varint. If eight bytes are available and the varint ends within them, it is decoded as one word.
     fn long_varint(&mut self) -> Result<u64, DecodeError> {
         let word = self.rest.first_chunk::<8>().map(|bytes| u64::from_le_bytes(*bytes));
         let Some((word, ends)) = word.map(|word| (word, !word & TOP_BITS)).filter(|(_, ends)| *ends != 0)
@@ -142,14 +142,14 @@ impl<'a> Reader<'a> {
         Err(DecodeError::VarintTooLong)
     }
 
-    /// A varint that must fit `usize` and be at most `limit`.
+    /// Reads a varint that must be at most `limit`.
     #[inline]
     pub fn varint_at_most(&mut self, limit: usize, what: &'static str) -> Result<usize, DecodeError> {
         let value = self.varint()?;
         usize::try_from(value).ok().filter(|v| *v <= limit).ok_or(DecodeError::OutOfRange { what })
     }
 
-    /// A byte string behind its varint length, at most `limit` long.
+    /// Reads a varint length and then that many bytes, at most `limit`.
     #[inline]
     pub fn byte_string(&mut self, limit: usize, what: &'static str) -> Result<&'a [u8], DecodeError> {
         let len = self.varint_at_most(limit, what)?;
@@ -165,29 +165,29 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// The top bit of each byte: more bytes of the varint follow.
+/// The continuation bit of each of eight varint bytes.
 const TOP_BITS: u64 = 0x8080_8080_8080_8080;
 
-/// The lower seven bits of each byte, side by side.
+/// Packs the low seven bits of each byte into one number.
 fn squeeze(bytes: u64) -> u64 {
     let pairs = (bytes & 0x007f_007f_007f_007f) | ((bytes & 0x7f00_7f00_7f00_7f00) >> 1);
     let fours = (pairs & 0x0000_3fff_0000_3fff) | ((pairs & 0x3fff_0000_3fff_0000) >> 2);
     (fours & 0x0fff_ffff) | ((fours & 0x0fff_ffff_0000_0000) >> 4)
 }
 
-/// Takes [`squeeze`] back, for values below 2^56.
+/// The inverse of [`squeeze`], for values below 2^56.
 fn spread(value: u64) -> u64 {
     let fours = (value & 0x0fff_ffff) | ((value & 0x00ff_ffff_f000_0000) << 4);
     let pairs = (fours & 0x0000_3fff_0000_3fff) | ((fours & 0x0fff_c000_0fff_c000) << 2);
     (pairs & 0x007f_007f_007f_007f) | ((pairs & 0x3f80_3f80_3f80_3f80) << 1)
 }
 
-/// Most bytes of a varint.
+/// The maximum size of a varint, in bytes.
 const VARINT_MAX: usize = 10;
-/// Values below it take eight bytes at most.
+/// Values below this limit encode in at most eight bytes.
 const EIGHT_BYTES: u64 = 1 << 56;
 
-/// Writes `value` to the start of `out`, over at least eight bytes of it, and says how many of them count.
+/// Encodes `value` at the start of `out` and returns its length. Always overwrites at least eight bytes.
 fn write_varint(out: &mut [u8], mut value: u64) -> usize {
     if value < EIGHT_BYTES {
         let len = varint_len(value);
@@ -215,10 +215,10 @@ pub fn put_varint(out: &mut Vec<u8>, value: u64) {
     }
 }
 
-/// Numbers that [`put_varints`] takes at most.
+/// The maximum number of values that [`put_varints`] accepts.
 const NUMBERS_MAX: usize = 8;
 
-/// Appends each of a few numbers as [`put_varint`] does, all together at once.
+/// Appends several varints with a single copy.
 pub fn put_varints<const N: usize>(out: &mut Vec<u8>, numbers: [u64; N]) {
     const { assert!(N <= NUMBERS_MAX) }
     let (mut bytes, mut len) = ([0; NUMBERS_MAX * VARINT_MAX], 0);
@@ -228,13 +228,13 @@ pub fn put_varints<const N: usize>(out: &mut Vec<u8>, numbers: [u64; N]) {
     out.extend_from_slice(&bytes[..len]);
 }
 
-/// Bytes that [`put_varint`] writes for `value`.
+/// Returns the number of bytes that [`put_varint`] writes for `value`.
 #[must_use]
 pub fn varint_len(value: u64) -> usize {
     (64 - (value | 1).leading_zeros() as usize).div_ceil(7)
 }
 
-/// Appends a byte string behind its varint length.
+/// Appends a byte string, preceded by its length as a varint.
 #[inline]
 pub fn put_byte_string(out: &mut Vec<u8>, bytes: &[u8]) {
     put_varint(out, bytes.len() as u64);

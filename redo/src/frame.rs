@@ -3,11 +3,11 @@
 //! ```text
 //! 0..4    magic "SXF1"
 //! 4..8    payload bytes, u32
-//! 8       kind, u8 (its meaning belongs to the protocol on top)
+//! 8       kind, u8 (defined by the protocol on top)
 //! 9..11   the sender's level, u16 (see crate::level); zero from builds that have none
-//! 11      pages at the end of the payload that its checksum leaves out, u8: each is sealed (see crate::page), and whoever takes it
-//!         checks that; zero in all frames but those of `wire::Reply::PageResults`
-//! 12..20  request id, u64: a reply carries that of its request (see crate::statement)
+//! 11      pages at the end of the payload that its checksum excludes, u8: each has its own checksum (see crate::page), which the
+//!         receiver verifies; zero in all frames but those of `wire::Reply::PageResults`
+//! 12..20  request id, u64: a reply carries the id of its request (see crate::statement)
 //! 20..24  CRC32C of the payload, u32
 //! 24..28  CRC32C of bytes 0..24, u32
 //! 28..    payload
@@ -21,12 +21,12 @@ use crate::page::PAGE_SIZE;
 
 /// First bytes of every frame.
 pub const FRAME_MAGIC: [u8; 4] = *b"SXF1";
-/// Bytes before the payload.
+/// The size of the frame header, in bytes.
 pub const FRAME_HEADER: usize = 28;
-/// Largest accepted payload: a largest batch and its request fields.
+/// The largest accepted payload: a maximum-size batch plus its request fields.
 pub const MAX_PAYLOAD: usize = crate::batch::MAX_BATCH + 4096;
 
-/// Why a byte stream is not a stream of frames. Fatal for the connection: there is no way to find the next frame.
+/// An error in decoding a frame. It is fatal for the connection, because the next frame cannot be found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum FrameError {
@@ -36,20 +36,18 @@ pub enum FrameError {
         /// The first four bytes.
         found: [u8; 4],
     },
-    /// Damaged on the way.
+    /// The frame was corrupted in transit.
     #[error("frame {part} checksum is {stored:#010x} but its bytes give {computed:#010x}")]
     Checksum {
         /// "header" or "payload".
         part: &'static str,
-        /// As found.
         stored: u32,
-        /// As computed.
         computed: u32,
     },
-    /// Longer than any message.
+    /// The payload exceeds the size limit.
     #[error("frame of {len} bytes is over the limit of {MAX_PAYLOAD}")]
     TooLong {
-        /// Payload bytes announced.
+        /// The payload size declared in the header.
         len: usize,
     },
     /// Malformed header.
@@ -60,13 +58,12 @@ pub enum FrameError {
 /// A frame as received.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Frame {
-    /// What the payload is.
+    /// The message type of the payload.
     pub kind: u8,
-    /// What the sender's build knows.
+    /// The feature level of the sender's build.
     pub level: Level,
     /// Pairs a reply with its request.
     pub request: u64,
-    /// The message.
     pub payload: Bytes,
 }
 
@@ -75,19 +72,20 @@ pub fn encode(out: &mut Vec<u8>, kind: u8, request: u64, payload: &[u8]) {
     encode_as(Level::OURS, out, kind, request, payload);
 }
 
-/// Appends a whole frame as a build of that level sends it: for tests that stand in for another build.
+/// Appends a frame with the given feature level, for tests that simulate another build.
 pub fn encode_as(level: Level, out: &mut Vec<u8>, kind: u8, request: u64, payload: &[u8]) {
     out.extend_from_slice(&header_as(level, kind, request, &[payload]));
     out.extend_from_slice(payload);
 }
 
-/// The header of a frame whose payload is the concatenation of `parts`, for vectored writes.
+/// Returns the header of a frame whose payload is the concatenation of `parts`, for vectored writes.
 #[must_use]
 pub fn header(kind: u8, request: u64, parts: &[&[u8]]) -> [u8; FRAME_HEADER] {
     header_as(Level::OURS, kind, request, parts)
 }
 
-/// The header of a frame whose payload is `head` and behind it so many sealed pages, over which no second checksum is made.
+/// Returns the header of a frame whose payload is `head` followed by `pages` pages. The pages have their own checksums and are
+/// excluded from the frame's.
 #[must_use]
 pub fn header_of_pages(kind: u8, request: u64, head: &[u8], pages: u8) -> [u8; FRAME_HEADER] {
     header_over(Level::OURS, kind, request, &[head], pages)
@@ -114,7 +112,7 @@ fn header_over(level: Level, kind: u8, request: u64, parts: &[&[u8]], pages: u8)
     out
 }
 
-/// Takes the next whole frame off the front of `buffer`; `None` when more bytes are needed.
+/// Splits the next complete frame off `buffer`, or returns `None` if more bytes are needed.
 pub fn decode(buffer: &mut BytesMut) -> Result<Option<Frame>, FrameError> {
     if buffer.len() < FRAME_HEADER {
         let known = buffer.len().min(4);
@@ -234,7 +232,7 @@ mod tests {
         );
         let mut ours = Vec::new();
         encode(&mut ours, 1, 7, b"\"Cluster\"");
-        // It reads neither bytes 9..12 nor anything that depends on them but the header's checksum.
+        // The old build ignores bytes 9..12, which affect only the header checksum.
         let same = |range: std::ops::Range<usize>| ours[range.clone()] == OF_THE_FIRST_BUILD[range];
         assert!(same(0..9) && same(11..24) && same(28..37));
         assert_eq!(ours[24..28], crc32c::crc32c(&ours[..24]).to_le_bytes());

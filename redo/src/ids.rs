@@ -1,4 +1,4 @@
-//! Newtypes for every number that crosses a crate boundary, so that none can be taken for another.
+//! Newtypes for every number that crosses a crate boundary, so that they cannot be confused.
 
 use std::fmt;
 
@@ -39,11 +39,11 @@ newtype!(
     PgId(u32), "pg:"
 );
 newtype!(
-    /// A volume; allocated by the metadata service, never reused.
+    /// A volume's ID. The metadata service allocates it and never reuses it.
     VolumeId(u64), "vol:"
 );
 newtype!(
-    /// A storage node; allocated by the metadata service, never reused, even when the machine is.
+    /// A storage node's ID. The metadata service allocates it and never reuses it, even for the same machine.
     NodeId(u64), "node:"
 );
 newtype!(
@@ -51,18 +51,19 @@ newtype!(
     AzId(u16), "az:"
 );
 newtype!(
-    /// Raised by every opening of a volume for write; carried on every read and write. Storage refuses a lower one.
+    /// A volume's fencing epoch, incremented whenever the volume is opened for writing. Every read and write carries it, and
+    /// storage rejects a lower one.
     VolumeEpoch(u64), "epoch:"
 );
 newtype!(
-    /// Raised by each step of a membership change of one protection group.
+    /// A protection group's membership epoch, incremented by each step of a membership change.
     MembershipEpoch(u64), "membership:"
 );
 newtype!(
-    /// Raised by each protection group added to a volume.
+    /// A volume's geometry epoch, incremented whenever a protection group is added.
     GeometryEpoch(u64), "geometry:"
 );
-/// A cluster's random identity, drawn once when its metadata group is first started. Written as 32 hex digits.
+/// A cluster's random ID, generated when its metadata group first starts. It is written as 32 hex digits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct ClusterId(pub u128);
 
@@ -94,29 +95,27 @@ impl<'de> Deserialize<'de> for ClusterId {
 impl Lsn {
     /// "No record": the back-link of a first record, the LSN of a page that was never written.
     pub const ZERO: Lsn = Lsn(0);
-    /// Above every record.
+    /// An LSN higher than that of any record.
     pub const MAX: Lsn = Lsn(u64::MAX);
 
-    /// The LSN `bytes` further on.
+    /// Returns this LSN advanced by `bytes`.
     #[must_use]
     pub fn advance(self, bytes: u64) -> Lsn {
         Lsn(self.0.saturating_add(bytes))
     }
 
-    /// Bytes of log from `earlier` to here; zero when `earlier` is not earlier.
+    /// Returns the bytes of log from `earlier` to this LSN, or zero if `earlier` is not lower.
     #[must_use]
     pub fn since(self, earlier: Lsn) -> u64 {
         self.0.saturating_sub(earlier.0)
     }
 }
 
-/// One copy of one protection group. Which node it lies on is not part of its name: at most one of the six is on
-/// any node, so a node knows its segments by this name.
+/// The ID of one copy of a protection group. It does not include the node, because a node holds at most one of the six copies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct SegmentId {
-    /// The volume.
     pub volume: VolumeId,
-    /// The protection group in it.
+    /// The protection group within the volume.
     pub pg: PgId,
 }
 
@@ -132,13 +131,13 @@ impl Geometry {
     pub const DEFAULT: Geometry =
         Geometry { pages_per_pg: 10 * 1024 * 1024 * 1024 / crate::PAGE_SIZE as u64 };
 
-    /// The protection group that holds `page`.
+    /// Returns the protection group that holds `page`.
     #[must_use]
     pub fn pg_of(&self, page: PageId) -> PgId {
         PgId(u32::try_from(page.0 / self.pages_per_pg.max(1)).unwrap_or(u32::MAX))
     }
 
-    /// The first page of `pg`.
+    /// Returns the first page of `pg`.
     #[must_use]
     pub fn first_page(&self, pg: PgId) -> PageId {
         PageId(self.pages_per_pg.saturating_mul(u64::from(pg.0)))
@@ -151,32 +150,32 @@ impl Default for Geometry {
     }
 }
 
-/// Whether a branch gets the pages itself that it has from its origin.
+/// How a branch (a cloned or restored volume) copies pages from its origin.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Copying {
-    /// Those that it changes.
+    /// Only the pages that the branch modifies are copied.
     #[default]
     OnWrite,
-    /// All of them, in the background.
+    /// All pages are copied in the background.
     All,
-    /// It has them all: the origin is needed for its history alone.
+    /// All pages have been copied. The origin is needed only for earlier points in time.
     Done,
 }
 
-/// Where a branch begins: pages that it has not written itself are as another volume had them at a point.
+/// The starting point of a branch. Pages that the branch has not written are read from another volume as of an LSN.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Origin {
-    /// The archive with that volume's history, named as `archive` of the storage nodes names it.
+    /// The archive of the origin volume, in the syntax of the storage nodes' `archive` setting.
     pub archive: String,
-    /// The cluster of that volume.
+    /// The origin volume's cluster.
     pub cluster: ClusterId,
-    /// The volume.
+    /// The origin volume.
     pub volume: VolumeId,
-    /// The point: a consistency point of its log.
+    /// The branch point, which is a consistency point in the origin's log.
     pub lsn: Lsn,
-    /// Whether the branch gets all pages itself.
+    /// How the branch copies the origin's pages.
     #[serde(default)]
     pub copying: Copying,
 }

@@ -1,22 +1,22 @@
-//! The common language of all rooms: what a log sequence number is, what a redo record says, how records travel
-//! and how one is applied to a page. Pure data and pure functions; no clock, socket, file or randomness.
+//! The types shared by all Sextant components: log sequence numbers, redo records, their wire formats, and how a record is applied
+//! to a page. The crate has only pure data and functions, with no clock, socket, file or randomness.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
 //! | [`ids`] | newtypes for every number that crosses a crate boundary |
 //! | [`page`] | the 8 KiB page and its header: page LSN, page id, CRC32C |
 //! | [`patch`] | byte patches of one page: set, move, fill, image, stamp |
-//! | [`mtr`] | a mini-transaction under construction: pages and their patches, committed as a whole |
+//! | [`mtr`] | a mini-transaction under construction: pages and their patches, committed atomically |
 //! | [`record`] | a redo record: LSN, the three back-links, one page, its patches |
-//! | [`batch`] | records of one protection group in a row, encoded once: the same bytes on the wire and on disk |
-//! | [`batch_name`] | what batches are called in logs |
-//! | [`mod@apply`] | `apply(record, page)`, total |
-//! | [`segments`] | what the copies of a group keep: log and pages, or log alone |
-//! | [`truncation`] | ranges of the log that a volume opening declared void |
-//! | [`level`] | what builds of different age know of each other |
-//! | [`points`] | how far the log of a volume is complete, from the links of its records |
-//! | [`statement`] | for which statement of an engine a request is made, for the logs |
-//! | [`excerpt`] | what a scan wants of a leaf, cut out by a storage node |
+//! | [`batch`] | consecutive records of one protection group, with the same bytes on the wire and on disk |
+//! | [`batch_name`] | names for batches in process logs |
+//! | [`mod@apply`] | `apply(record, page)`, which never panics |
+//! | [`segments`] | full segments (log and pages) and tail segments (log only) |
+//! | [`truncation`] | log ranges that were voided when a volume was opened |
+//! | [`level`] | feature levels for mixed-version clusters |
+//! | [`points`] | computes VCL and VDL from record links |
+//! | [`statement`] | statement IDs in requests, for correlating logs |
+//! | [`excerpt`] | filter and projection pushdown to storage nodes |
 //! | [`frame`] | the envelope of every message on a Sextant TCP connection |
 //! | [`wire`] | requests and replies between the engine (or a peer) and a storage node |
 //!

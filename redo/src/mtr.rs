@@ -1,16 +1,14 @@
-//! A mini-transaction (MTR) under construction: which pages it changes and how. It becomes a run of records with
-//! consecutive LSNs, one a page, the last of them a consistency point (CPL); no reader and no recovery ever sees a
-//! part of it.
+//! A mini-transaction (MTR) under construction: the pages that it changes and their patches. It becomes a run of consecutive
+//! records, one per page, of which the last is a consistency point (CPL). Neither readers nor recovery ever see a partial MTR.
 
 use crate::patch::Patch;
 use crate::{Lsn, PageId, Record};
 
-/// What one MTR does to one page: one record to be.
+/// One MTR's changes to one page, which become one record.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PageChange {
-    /// The page.
     pub page: PageId,
-    /// LSN of the page before: its page back-link.
+    /// The page's LSN before the change, which becomes the record's page back-link.
     pub prev_page: Lsn,
     /// Encoded patches, in order.
     pub patches: Vec<u8>,
@@ -27,24 +25,23 @@ pub struct Mtr {
 }
 
 impl Mtr {
-    /// An empty one.
     #[must_use]
     pub fn new() -> Mtr {
         Mtr::default()
     }
 
-    /// Forgets all changes and keeps the memory.
+    /// Removes all changes but keeps the allocated buffers.
     pub fn clear(&mut self) {
         self.used = 0;
     }
 
-    /// True when nothing was recorded.
+    /// Whether no page has been added.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.used == 0
     }
 
-    /// Starts the record of `page`, whose page LSN is `prev_page`, and says its index. A page is added once.
+    /// Starts the record for `page`, whose current LSN is `prev_page`, and returns its index. Each page may be added only once.
     pub fn add_page(&mut self, page: PageId, prev_page: Lsn) -> usize {
         debug_assert!(self.changes().iter().all(|c| c.page != page));
         if self.used == self.changes.len() {
@@ -65,7 +62,7 @@ impl Mtr {
         patch.encode(&mut self.changes[index].patches);
     }
 
-    /// Adds a record as another log has it, with its LSN, for a log that keeps it.
+    /// Adds a record from another volume's log, preserving its LSN.
     pub fn add_record(&mut self, record: &Record<'_>) {
         let index = self.add_page(record.page, record.prev_page);
         let change = &mut self.changes[index];
@@ -73,18 +70,18 @@ impl Mtr {
         change.lsn = record.links.lsn;
     }
 
-    /// What was recorded.
+    /// Returns the recorded page changes.
     #[must_use]
     pub fn changes(&self) -> &[PageChange] {
         &self.changes[..self.used]
     }
 
-    /// For the log, which fills in the LSNs.
+    /// Returns the page changes mutably, so that the log can assign their LSNs.
     pub fn changes_mut(&mut self) -> &mut [PageChange] {
         &mut self.changes[..self.used]
     }
 
-    /// Upper bound of the log bytes that this MTR takes.
+    /// Returns an upper bound on the log bytes that this MTR needs.
     #[must_use]
     pub fn max_log_bytes(&self) -> usize {
         self.changes().iter().map(|c| c.patches.len() + crate::record::MAX_RECORD_OVERHEAD).sum()

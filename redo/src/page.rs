@@ -11,44 +11,42 @@
 
 use crate::{Lsn, PageId};
 
-/// Bytes of a page.
+/// The page size, in bytes.
 pub const PAGE_SIZE: usize = 8192;
-/// Bytes of the header that patches cannot touch.
+/// The size of the page header, which patches cannot modify.
 pub const PAGE_HEADER: usize = 24;
-/// Bytes that patches can change.
+/// The size of the page body, which patches can modify.
 pub const PAGE_BODY: usize = PAGE_SIZE - PAGE_HEADER;
 
 const CRC_AT: usize = 16;
 const CRC_END: usize = 20;
 
-/// What is wrong with a page image.
+/// An error in verifying a page image.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PageError {
     /// The stored checksum does not match the bytes.
     #[error("page checksum is {stored:#010x} but its bytes give {computed:#010x}")]
     Checksum {
-        /// As found in the image.
         stored: u32,
-        /// As computed.
         computed: u32,
     },
     /// The image belongs to another page: a misdirected read or write.
     #[error("image is of page {found} where page {wanted} was expected")]
     WrongPage {
-        /// Asked for.
+        /// The requested page.
         wanted: PageId,
-        /// Found in the image.
+        /// The page ID in the image.
         found: PageId,
     },
 }
 
-/// Reads and writes the header of a page that lies in any buffer of [`PAGE_SIZE`] bytes.
+/// An owned page image of [`PAGE_SIZE`] bytes.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Page(pub Box<[u8; PAGE_SIZE]>);
 
 impl Page {
-    /// The zero page.
+    /// Returns the all-zero page.
     #[must_use]
     pub fn zero() -> Page {
         Page::of(vec![0; PAGE_SIZE])
@@ -61,13 +59,13 @@ impl Page {
         }
     }
 
-    /// A copy of `bytes`.
+    /// Creates a page from a copy of `bytes`.
     #[must_use]
     pub fn copy_of(bytes: &[u8; PAGE_SIZE]) -> Page {
         Page::of(bytes.to_vec())
     }
 
-    /// LSN of the last record applied.
+    /// Returns the LSN of the last record applied.
     #[must_use]
     pub fn lsn(&self) -> Lsn {
         lsn(&self.0)
@@ -86,13 +84,13 @@ fn u64_at(page: &[u8; PAGE_SIZE], at: usize) -> u64 {
     u64::from_le_bytes(raw)
 }
 
-/// Page LSN.
+/// Returns the page LSN from the header.
 #[must_use]
 pub fn lsn(page: &[u8; PAGE_SIZE]) -> Lsn {
     Lsn(u64_at(page, 0))
 }
 
-/// Page id as written in the header; 0 on a zero page.
+/// Returns the page ID from the header, which is 0 on a zero page.
 #[must_use]
 pub fn id(page: &[u8; PAGE_SIZE]) -> PageId {
     PageId(u64_at(page, 8))
@@ -104,20 +102,20 @@ pub fn stamp(page: &mut [u8; PAGE_SIZE], id: PageId, lsn: Lsn) {
     page[8..16].copy_from_slice(&id.0.to_le_bytes());
 }
 
-/// CRC32C over everything but the checksum field.
+/// Computes the CRC32C of everything but the checksum field.
 #[must_use]
 pub fn checksum(page: &[u8; PAGE_SIZE]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&page[..CRC_AT]), &page[CRC_END..])
 }
 
-/// Stores the checksum: before a page goes to disk or onto the wire.
+/// Stores the checksum, before a page is written to disk or sent.
 pub fn seal(page: &mut [u8; PAGE_SIZE]) {
     let crc = checksum(page);
     page[CRC_AT..CRC_END].copy_from_slice(&crc.to_le_bytes());
 }
 
-/// Checks the checksum and that this is page `wanted`: after a page came from disk or from the wire. The zero page
-/// (LSN 0) has no id of its own and is accepted for any.
+/// Verifies the checksum and the page ID of a page read from disk or the network. The zero page (LSN 0) has no ID and matches any
+/// `wanted`.
 pub fn verify(page: &[u8; PAGE_SIZE], wanted: PageId) -> Result<(), PageError> {
     let mut raw = [0; 4];
     raw.copy_from_slice(&page[CRC_AT..CRC_END]);

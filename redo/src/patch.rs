@@ -1,4 +1,4 @@
-//! Byte patches: the only vocabulary of redo. Storage needs no knowledge of rows or trees.
+//! Byte patches, the only operations in redo records. Applying them needs no knowledge of rows or trees.
 //!
 //! Encoding: varint `offset << 3 | op`, then
 //!
@@ -7,7 +7,7 @@
 //! | 1 | set | varint length, bytes |
 //! | 2 | move | varint source offset, varint length |
 //! | 3 | fill | varint length, byte |
-//! | 4 | image | varint length, bytes; the body behind them becomes zero (offset is 0) |
+//! | 4 | image | varint length, bytes; the rest of the body becomes zero (offset is 0) |
 //! | 5 | stamp | nothing: the record's own LSN, 8 bytes LE, is written at offset |
 //!
 //! Offsets count from the start of the page and lie in `PAGE_HEADER..PAGE_SIZE`.
@@ -26,60 +26,53 @@ const STAMP: u64 = 5;
 pub enum Patch<'a> {
     /// Overwrites bytes from `offset` on.
     Set {
-        /// Where.
         offset: usize,
-        /// With what.
         bytes: &'a [u8],
     },
     /// Copies `len` bytes inside the page; the ranges may overlap.
     Move {
-        /// Destination.
+        /// The destination offset.
         offset: usize,
-        /// Source.
+        /// The source offset.
         source: usize,
-        /// Length.
         len: usize,
     },
     /// Writes one byte `len` times.
     Fill {
-        /// Where.
         offset: usize,
-        /// How often.
         len: usize,
-        /// What.
         byte: u8,
     },
     /// Replaces the whole body: these bytes, then zeros.
     Image {
-        /// The body up to its last byte that is not zero.
+        /// The page body up to its last nonzero byte.
         body: &'a [u8],
     },
-    /// Writes the LSN of the record that carries this patch, 8 bytes LE. It lets a commit record hold its own place in
-    /// the log, which is unknown until the LSN is allocated.
+    /// Writes the LSN of the record that carries this patch, as 8 bytes LE. This lets a commit record contain its own LSN, which
+    /// is unknown until it is allocated.
     Stamp {
-        /// Where.
         offset: usize,
     },
 }
 
-/// A range is inside the body, or it is an error.
+/// Checks that a range lies inside the page body.
 fn in_body(offset: usize, len: usize) -> Result<(), DecodeError> {
     let fits = offset >= PAGE_HEADER && len <= PAGE_SIZE && offset + len <= PAGE_SIZE;
     if fits { Ok(()) } else { Err(DecodeError::OutOfRange { what: "patch range" }) }
 }
 
-/// What the first record of a page in a branch says of the page as the branch's origin had it. Both change nothing.
+/// No-op markers in a page's first record in a branch, which describe the page's state in the origin.
 impl Patch<'static> {
-    /// Behind an image: so the origin had it.
+    /// A marker after an image patch: the image is the origin's version of the page.
     pub const AS_ORIGIN: Patch<'static> = Patch::Fill { offset: PAGE_HEADER, len: 0, byte: 1 };
-    /// In front of all others: the origin had nothing there.
+    /// A marker before all other patches: the page did not exist in the origin.
     pub const NOT_IN_ORIGIN: Patch<'static> = Patch::Fill { offset: PAGE_HEADER, len: 0, byte: 0 };
 }
 
-/// The last patch of a batch says in which microsecond of its second the batch was sealed. It is a fill of no bytes, so it changes nothing
-/// and every build applies it.
+/// The time patch, which ends a batch and records the microsecond in which it was sealed. It is a zero-length fill, so it changes
+/// nothing and every build can apply it.
 impl Patch<'static> {
-    /// The first offset of such a patch. The one before belongs to [`Patch::AS_ORIGIN`].
+    /// The lowest offset of a time patch. The offset before it is used by [`Patch::AS_ORIGIN`].
     const TIME_AT: usize = PAGE_HEADER + 1;
 
     pub(crate) fn of_microsecond(microsecond: u32) -> Patch<'static> {
@@ -94,7 +87,7 @@ impl Patch<'static> {
 }
 
 impl<'a> Patch<'a> {
-    /// Appends the encoding.
+    /// Appends the encoded patch to `out`.
     pub fn encode(&self, out: &mut Vec<u8>) {
         let mut head = |offset: usize, op: u64| put_varint(out, (offset as u64) << 3 | op);
         match *self {
@@ -178,7 +171,7 @@ impl<'a> Patch<'a> {
     }
 }
 
-/// Iterates over encoded patches; stops behind the first error.
+/// An iterator over encoded patches. It stops after the first error.
 #[derive(Debug, Clone)]
 pub struct Patches<'a> {
     reader: Reader<'a>,
@@ -186,7 +179,7 @@ pub struct Patches<'a> {
 }
 
 impl<'a> Patches<'a> {
-    /// Over the patches encoded in `bytes`.
+    /// Creates an iterator over the patches encoded in `bytes`.
     #[must_use]
     pub fn new(bytes: &'a [u8]) -> Self {
         Patches { reader: Reader::new(bytes), failed: false }

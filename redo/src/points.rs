@@ -1,24 +1,24 @@
-//! VCL and VDL of a volume from the record links of its protection groups: a pure function.
+//! Computes a volume's VCL and VDL from the record links of its protection groups, as a pure function.
 
 use crate::{Lsn, RecordLinks};
 
-/// What the log of a volume holds, found when it is opened.
+/// The recovery points of a volume's log, determined when the volume is opened.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Points {
     /// Volume complete LSN: end of the unbroken volume chain.
     pub vcl: Lsn,
     /// Volume durable LSN: the highest consistency point at or below the VCL.
     pub vdl: Lsn,
-    /// Of each group, the last record at or below the VDL.
+    /// For each group, the LSN of its last record at or below the VDL.
     pub last: Vec<Lsn>,
 }
 
 /// One group's part of the log.
 #[derive(Debug, Clone, Default)]
 pub struct GroupLog {
-    /// Its records above the low mark, in order, without a hole.
+    /// The links of the group's records above the low mark, in order and without holes.
     pub links: Vec<RecordLinks>,
-    /// Its last record at or below the low mark, when there is none above.
+    /// The group's last LSN at or below the low mark, used when `links` is empty.
     pub end: Lsn,
 }
 
@@ -31,23 +31,23 @@ impl GroupLog {
     }
 }
 
-/// How far the chain of a volume's records is unbroken.
+/// The end of the unbroken prefix of a volume's record chain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Unbroken {
-    /// The last record.
+    /// The LSN of the last record in the unbroken chain.
     last: Lsn,
     /// The highest consistency point.
     pub point: Lsn,
 }
 
 impl Unbroken {
-    /// Up to this consistency point.
+    /// Creates a chain that is unbroken up to the consistency point `point`.
     #[must_use]
     pub fn to(point: Lsn) -> Unbroken {
         Unbroken { last: point, point }
     }
 
-    /// Takes a record. False, and nothing changes, where it does not follow the last one.
+    /// Extends the chain by a record. Returns false and changes nothing if the record does not follow the last one.
     pub fn extend(&mut self, links: &RecordLinks) -> bool {
         let follows = links.prev_volume == self.last;
         if follows {
@@ -76,7 +76,7 @@ mod tests {
 
     use super::*;
 
-    /// A volume's log: of each record its group and whether it ends a mini-transaction.
+    /// Builds a volume's log. Each record is given as its group and whether it ends a mini-transaction.
     fn log(records: &[(usize, bool)], groups: usize, low: u64) -> Vec<(usize, RecordLinks)> {
         let mut last = vec![Lsn(low / 2); groups];
         let mut volume = Lsn(low);
@@ -91,7 +91,7 @@ mod tests {
     }
 
     proptest! {
-        /// Each group's log breaks off somewhere; the points are what the definitions say.
+        /// Truncates each group's log at a random point, and checks the result against the definitions of VCL and VDL.
         #[test]
         fn points_agree_with_the_definitions(
             records in proptest::collection::vec((0usize..4, any::<bool>()), 0..60),

@@ -13,19 +13,19 @@ use crate::patch::Patches;
 use crate::{Lsn, PageId};
 
 const FLAG_CPL: u8 = 1;
-/// Most bytes that a record takes besides its patches.
+/// The maximum size of a record without its patches, in bytes.
 pub const MAX_RECORD_OVERHEAD: usize = 10 * 6 + 1;
 /// Longest accepted record, header included. An MTR logs a page at most as one image and some patches.
 pub const MAX_RECORD: usize = 64 * 1024;
 
-/// Where a record hangs in the volume and its protection group: enough to find holes and to compute VCL and VDL.
+/// A record's position in the volume and segment chains, which is enough to find holes and to compute VCL and VDL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct RecordLinks {
     /// The record's own LSN.
     pub lsn: Lsn,
-    /// LSN of the record before it in the volume.
+    /// The LSN of the previous record in the volume.
     pub prev_volume: Lsn,
-    /// LSN of the record before it in its protection group.
+    /// The LSN of the previous record in the same protection group.
     pub prev_pg: Lsn,
     /// True for the last record of a mini-transaction: a consistency point (CPL).
     pub is_cpl: bool,
@@ -36,34 +36,35 @@ pub struct RecordLinks {
 pub struct Record<'a> {
     /// LSN, volume link, segment chain link, consistency point.
     pub links: RecordLinks,
-    /// LSN of the record before it on its page; `Lsn(0)` for the first.
+    /// The LSN of the previous record for the same page, or `Lsn(0)` for the first.
     pub prev_page: Lsn,
-    /// The page it changes.
+    /// The page that the record changes.
     pub page: PageId,
     /// Encoded patches.
     pub patches: &'a [u8],
 }
 
 impl<'a> Record<'a> {
-    /// The patches, decoded one by one.
+    /// Iterates over the decoded patches.
     #[must_use]
     pub fn patches(&self) -> Patches<'a> {
         Patches::new(self.patches)
     }
 
-    /// Reads the next record of a batch; `before` is the LSN of the record before it there.
+    /// Reads the next record of a batch. `before` is the LSN of the previous record in that batch.
     pub fn decode(reader: &mut Reader<'a>, before: Lsn) -> Result<Record<'a>, DecodeError> {
         let body = Reader::new(reader.byte_string(MAX_RECORD, "record length")?);
         Record::decode_body(body, |distance| before.0.checked_add(distance))
     }
 
-    /// Reads a record outside its batch, where its LSN, of which it says only the distance to the record before it, is known.
+    /// Decodes a record without its batch. The caller supplies `lsn`, because a record stores only the distance from its
+    /// predecessor.
     pub fn decode_alone(bytes: &'a [u8], lsn: Lsn) -> Result<Record<'a>, DecodeError> {
         let body = Reader::new(Reader::new(bytes).byte_string(MAX_RECORD, "record length")?);
         Record::decode_body(body, |distance| (distance <= lsn.0).then_some(lsn.0))
     }
 
-    /// Reads what is behind the length; `lsn_at` gives the LSN at a distance from the record before it.
+    /// Decodes a record after its length. `lsn_at` converts the distance from the previous record into an LSN.
     fn decode_body(
         mut body: Reader<'a>,
         lsn_at: impl FnOnce(u64) -> Option<u64>,
@@ -93,7 +94,7 @@ impl<'a> Record<'a> {
     }
 }
 
-/// Appends the record of `change` with these links and returns its length: by so much the volume's log has grown.
+/// Appends the record for `change` with these links. Returns its length, which is the amount by which the log grows.
 pub(crate) fn encode(out: &mut Vec<u8>, links: RecordLinks, before: Lsn, change: &PageChange) -> usize {
     let lsn = links.lsn;
     let prev_page = if change.prev_page == Lsn::ZERO { 0 } else { lsn.since(change.prev_page) };

@@ -1,24 +1,24 @@
-//! What the copies of a protection group keep of it (P18 section 4.2): all of them log and pages, or three log and pages and
-//! three log alone.
+//! The kinds of segments in a protection group (P18 section 4.2): either all six store log and pages, or three store log and pages
+//! and three store only the log.
 
 use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// What one segment keeps.
+/// The kind of data that a segment stores.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SegmentKind {
-    /// Log and pages.
+    /// The segment stores log and pages.
     #[default]
     Full,
-    /// Log alone, until every full segment of its group has it.
+    /// The segment stores only the log, until every full segment of its group has it.
     Tail,
 }
 
 impl SegmentKind {
-    /// True for what most segments are; what is stored and sent leaves it out.
+    /// Whether this is a full segment. That is the default, and is omitted when serializing.
     #[must_use]
     pub fn is_full(&self) -> bool {
         *self == SegmentKind::Full
@@ -34,19 +34,19 @@ impl fmt::Display for SegmentKind {
     }
 }
 
-/// What the six segments of each group of a volume are, chosen when the volume is made.
+/// The segment layout of a volume's protection groups, chosen when the volume is created.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Segments {
-    /// Six full ones.
+    /// Six full segments.
     #[default]
     Full,
-    /// Three full ones and three tails, one of each in each zone.
+    /// Three full and three tail segments, with one of each in each zone.
     FullTail,
 }
 
 impl Segments {
-    /// True for six full segments; what is stored and sent leaves it out.
+    /// Whether all six segments are full. That is the default, and is omitted when serializing.
     #[must_use]
     pub fn is_full(&self) -> bool {
         *self == Segments::Full

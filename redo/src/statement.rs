@@ -1,46 +1,45 @@
-//! For which statement of an engine a request is made. It stands in the request's id ([`crate::frame`]), which every storage node
-//! gives back and otherwise leaves alone. So the lines in the logs of the engine, its storage driver and the storage nodes can be
-//! joined, and nothing is added to the wire.
+//! Statement IDs in storage requests. The ID is part of the request ID ([`crate::frame`]), which storage nodes echo unchanged.
+//! This lets the logs of the engine, its storage driver and the storage nodes be correlated without adding to the wire format.
 //!
 //! ```text
-//! bit 63       a batch of log: it carries many statements' changes, and the other bits are the driver's own
-//! bits 32..63  the statement; zero when it is none, as for vacuum, and from builds that do not tell
+//! bit 63       a batch of log: it carries many statements' changes, and the driver defines the other bits
+//! bits 32..63  the statement; zero if there is none, as for vacuum, and from older builds
 //! bits 0..32   counts the connection's requests
 //! ```
 
 use std::fmt::{self, Display, Formatter};
 use std::num::NonZeroU32;
 
-/// Marks the ids of batches.
+/// The bit that marks the request ID of a log batch.
 pub const BATCH_ID: u64 = 1 << 63;
 const BITS: u32 = 31;
 
-/// What one statement is called in all logs. Given anew after two billion others.
+/// A statement's ID in all process logs. IDs are reused after two billion statements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StatementId(NonZeroU32);
 
 impl StatementId {
-    /// The statement that `number` stands for; `None` for one in two billion.
+    /// Creates an ID from the low 31 bits of `number`. Returns `None` if they are zero.
     #[must_use]
     pub fn new(number: u32) -> Option<StatementId> {
         NonZeroU32::new(number & ((1 << BITS) - 1)).map(StatementId)
     }
 
-    /// The statement that a request with this id is for.
+    /// Extracts the statement ID from a request ID.
     #[must_use]
     pub fn of_request(request: u64) -> Option<StatementId> {
         if request & BATCH_ID != 0 { None } else { StatementId::new((request >> 32) as u32) }
     }
 }
 
-/// As it stands in logs.
+/// Formats the ID as it appears in logs.
 impl Display for StatementId {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         write!(f, "{:08x}", self.0)
     }
 }
 
-/// The id of a connection's request number `count`.
+/// Builds the request ID for a connection's request number `count`.
 #[must_use]
 pub fn request_id(statement: Option<StatementId>, count: u32) -> u64 {
     u64::from(statement.map_or(0, |statement| statement.0.get())) << 32 | u64::from(count)

@@ -1,8 +1,8 @@
-//! Truncation ranges: what a volume opening declared void for ever (P18 section 2.4).
+//! Truncation ranges: LSN ranges that were permanently voided when a volume was opened (P18 section 2.4).
 //!
-//! A record written under epoch `e` at LSN `l` is void when some range with a **higher** epoch covers `l`. The rule
-//! does not depend on the order in which ranges and records arrive, so a segment that was away can learn both late,
-//! and recovering twice changes nothing.
+//! A record written under epoch `e` at LSN `l` is void if some range with a **higher** epoch covers `l`. The rule does not depend
+//! on the order in which ranges and records arrive, so a segment that was offline can receive both late, and recovery is
+//! idempotent.
 
 use crate::{Lsn, VolumeEpoch};
 
@@ -11,21 +11,21 @@ use crate::{Lsn, VolumeEpoch};
 pub struct TruncationRange {
     /// The epoch of the opening that wrote the range.
     pub epoch: VolumeEpoch,
-    /// The VDL found by that opening: the last LSN that stays.
+    /// The VDL found when the volume was opened, which is the last LSN that remains valid.
     pub from: Lsn,
     /// VDL + LAL: no older writer can have allocated an LSN above.
     pub to: Lsn,
 }
 
 impl TruncationRange {
-    /// True when a record of `epoch` at `lsn` is void by this range.
+    /// Whether this range voids a record written under `epoch` at `lsn`.
     #[must_use]
     pub fn voids(&self, epoch: VolumeEpoch, lsn: Lsn) -> bool {
         epoch < self.epoch && self.from < lsn && lsn <= self.to
     }
 }
 
-/// The ranges that a segment knows, one an epoch, in epoch order.
+/// The truncation ranges known to a segment, one per epoch, in epoch order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Truncations {
     ranges: Vec<TruncationRange>,
@@ -35,20 +35,20 @@ pub struct Truncations {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("two truncation ranges under one epoch: {known:?} and {offered:?}")]
 pub struct ConflictingRange {
-    /// What was known.
+    /// The range that was already known.
     pub known: TruncationRange,
-    /// What came.
+    /// The conflicting new range.
     pub offered: TruncationRange,
 }
 
 impl Truncations {
-    /// True when a record of `epoch` at `lsn` is void.
+    /// Whether any range voids a record written under `epoch` at `lsn`.
     #[must_use]
     pub fn voids(&self, epoch: VolumeEpoch, lsn: Lsn) -> bool {
         self.ranges.iter().rev().take_while(|r| r.epoch > epoch).any(|r| r.voids(epoch, lsn))
     }
 
-    /// Learns a range; true when it was new.
+    /// Adds a range and returns whether it was new.
     pub fn insert(&mut self, range: TruncationRange) -> Result<bool, ConflictingRange> {
         match self.ranges.binary_search_by_key(&range.epoch, |r| r.epoch) {
             Ok(at) if self.ranges[at] == range => Ok(false),
@@ -60,14 +60,14 @@ impl Truncations {
         }
     }
 
-    /// The ranges of `list`, which may name an epoch only once.
+    /// Builds the set from `list`. Fails if an epoch has two different ranges.
     pub fn from_list(list: &[TruncationRange]) -> Result<Truncations, ConflictingRange> {
         let mut known = Truncations::default();
         list.iter().try_for_each(|range| known.insert(*range).map(|_| ()))?;
         Ok(known)
     }
 
-    /// The ranges in epoch order.
+    /// Returns the ranges in epoch order.
     #[must_use]
     pub fn ranges(&self) -> &[TruncationRange] {
         &self.ranges

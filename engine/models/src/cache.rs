@@ -1,4 +1,4 @@
-//! Models of the page cache: who may be evicted, who asks storage, and what comes back.
+//! Concurrency models of the page cache: pinning, eviction and page fetches.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -16,11 +16,11 @@ use crate::space;
 use crate::store::ModelStore;
 use crate::sync::{drawn, point, sleep};
 
-/// Somewhere in a page's body, and far behind.
+/// The offsets of two marker bytes, near the start and near the end of a page's body.
 const FRONT: usize = 100;
 const BACK: usize = 8000;
 
-/// A volume and a cache over it.
+/// A model volume and a page cache over it.
 #[derive(Clone)]
 pub(crate) struct World {
     pub(crate) store: Arc<ModelStore>,
@@ -28,7 +28,7 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// A cache of `frames` frames; pages 1 to `pages` hold their own number.
+    /// Creates a cache of `frames` frames. Pages 1 to `pages` contain their own page number as a marker.
     pub(crate) fn new(frames: usize, pages: u64) -> World {
         let store = ModelStore::new();
         let pool = BufferPool::with_frames(store.clone(), frames).expect("a mapping");
@@ -46,7 +46,8 @@ impl World {
         world
     }
 
-    /// Writes, again as long as the cache is full: its patience ends by a clock that others need not follow.
+    /// Runs a write step, retrying while the cache is full. The cache's timeout uses the model clock, so it can expire before
+    /// other threads have run.
     pub(crate) fn write<T>(&self, mut step: impl FnMut(&mut MiniTxn<'_>) -> Step<T> + Send) -> T {
         loop {
             match block_on(self.pool.write(&mut step)) {
@@ -62,7 +63,7 @@ impl World {
         thread::spawn(move || run(world))
     }
 
-    /// The page's two marks, with a look away in between.
+    /// Reads both markers of the page, with a scheduling point between the two reads.
     fn marks(&self, page: u64) -> Result<(u8, u8), StorageError> {
         block_on(self.pool.run(|| {
             let guard = self.pool.read(PageId(page))?;
@@ -76,7 +77,7 @@ impl World {
         assert_eq!(self.marks(page), Ok((page as u8, page as u8)), "page {page}");
     }
 
-    /// Whatever page a hint leads to now, if to any of those with marks.
+    /// Checks that the page which `hint` currently resolves to, if any, has its own page number as its markers.
     fn is_what_it_says(&self, hint: u64) {
         let Some((page, guard)) = self.pool.read_hinted(hint) else { return };
         let front = guard[FRONT];
@@ -84,7 +85,7 @@ impl World {
         assert!(page.0 == 0 || (front, guard[BACK]) == (page.0 as u8, page.0 as u8), "page {}", page.0);
     }
 
-    /// Counts the pages' marks up, one page after the other, and does `then` with each.
+    /// Spawns a thread that increments the markers of each page in `order` and calls `then` after each page.
     fn count(&self, order: [u64; 3], then: fn(&World, u64)) -> JoinHandle<()> {
         self.spawn(move |world| {
             for page in order {
@@ -102,7 +103,7 @@ impl World {
         })
     }
 
-    /// How often the first three pages were counted up, once all threads have ended.
+    /// Joins the threads and returns the counters of pages 1 to 3.
     fn counted(self, threads: impl IntoIterator<Item = JoinHandle<()>>) -> [u8; 3] {
         let after = self.clone();
         self.ended(threads);
@@ -117,8 +118,8 @@ impl World {
     }
 }
 
-/// Three want pages of which too few fit: one that is pinned stays, and one that is not is found to be what it is, or to be
-/// missing.
+/// Runs three threads against a cache that is too small. A pinned page must stay cached, and an unpinned page must be either
+/// intact or reported missing.
 fn crowd(frames: usize, pinning: [&'static [u64]; 2], looking: &'static [u64]) {
     let pages = looking.iter().copied().max().unwrap_or(0);
     let world = World::new(frames, pages);
@@ -141,17 +142,17 @@ fn crowd(frames: usize, pinning: [&'static [u64]; 2], looking: &'static [u64]) {
     world.ended(threads);
 }
 
-/// Four pages in two frames.
+/// Models pinning and eviction with four pages in two frames.
 pub fn pins_and_evictions() {
     crowd(2, [&[1, 2, 3, 4], &[4, 3, 1, 2]], &[2, 4, 1, 3]);
 }
 
-/// Three pages in one frame: whoever looks around for room meets the frame that others look at.
+/// Models three pages in one frame, so that eviction always contends with readers for the same frame.
 pub fn one_frame_for_all() {
     crowd(1, [&[1, 2, 1, 3], &[3, 2, 3, 1]], &[2, 3, 2, 1]);
 }
 
-/// Frames are read by hints while their pages come and go: what is read is the page that it is said to be.
+/// Checks that a read through a frame hint returns the page that it reports, while pages are loaded and evicted.
 pub fn hints_against_evictions() {
     const PAGES: u64 = 3;
     let world = World::new(2, PAGES);
@@ -174,10 +175,10 @@ pub fn hints_against_evictions() {
     world.ended(threads);
 }
 
-/// Several want one page at once: one request, and all get it.
+/// Checks that concurrent fetches of one page share a single storage request.
 pub fn fetches_that_meet() {
     let world = World::new(2, 3);
-    // So that page 1 is in no frame.
+    // Evict page 1.
     world.holds_its_number(2);
     world.holds_its_number(3);
     let before = world.store.reads.load(Ordering::Relaxed);
@@ -187,7 +188,7 @@ pub fn fetches_that_meet() {
     assert_eq!(store.reads.load(Ordering::Relaxed), before + 1, "requests for one page");
 }
 
-/// Fetches and gives up after a few polls, as a statement that is cancelled does.
+/// Starts a fetch and drops it after a few polls, as a cancelled statement does.
 async fn fetch_impatiently(pool: &BufferPool, page: PageId) {
     let mut fetch = pin!(pool.fetch(page));
     poll_fn(|cx| match fetch.as_mut().poll(cx) {
@@ -201,7 +202,7 @@ async fn fetch_impatiently(pool: &BufferPool, page: PageId) {
     .await;
 }
 
-/// Reads fail and fetches are dropped half-way: whoever waits hears of it, or takes over; nobody waits for ever.
+/// Checks that when a read fails or a fetch is dropped, each waiter gets the error or takes over the fetch, and none hangs.
 pub fn fetches_that_fail_or_are_dropped() {
     let world = World::new(2, 3);
     world.store.failing.store(true, Ordering::Relaxed);
@@ -226,7 +227,7 @@ pub fn fetches_that_fail_or_are_dropped() {
     world.ended(stubborn.into_iter().chain(fickle));
 }
 
-/// Pages are counted up while they come and go and durability lags: an image that lacks a change would lose a count.
+/// Increments counters in pages while the pages are evicted and the VDL lags. A stale page image would lose an increment.
 pub fn no_change_is_lost() {
     let world = World::new(2, 0);
     let lag = world.spawn(|world| {
@@ -242,7 +243,7 @@ pub fn no_change_is_lost() {
     assert_eq!(world.counted(threads), [2, 3, 4]);
 }
 
-/// The same while all pages are read together again and again: one that comes with others is as new as one that comes alone.
+/// Like `no_change_is_lost`, but with repeated batch reads of all pages, which must be as fresh as single-page reads.
 pub fn pages_that_come_together() {
     let world = World::new(2, 0);
     let read = world.spawn(|world| {
@@ -258,8 +259,8 @@ pub fn pages_that_come_together() {
     assert_eq!(world.counted(threads), [2, 2, 2]);
 }
 
-/// The cache shrinks and grows while its pages are counted up and read: a page that moves takes all its changes along, and whoever looks
-/// at it finds it whole.
+/// Resizes the cache while pages are updated and read. A page that moves to another frame must keep its changes, and no reader may
+/// see it torn.
 pub fn size_changes_under_readers() {
     let world = World::new(3, 0);
     let whole = |world: &World, page| {

@@ -1,4 +1,4 @@
-//! Models of latches and mini-transactions: what others see of pages that are being changed.
+//! Concurrency models of latches and mini-transactions: what other threads see of pages that are being modified.
 
 use sextant_redo::PageId;
 use shuttle::future::block_on;
@@ -15,7 +15,7 @@ fn latch(mtr: &mut MiniTxn<'_>, page: u64) -> Step<PageHandle> {
     mtr.latch(PageId(page))
 }
 
-/// Counts both pages up, latched in this order.
+/// Increments the counters of both pages in one mini-transaction, latching them in the given order.
 fn count_both(world: &World, pages: [u64; 2]) {
     world.write(|mtr| {
         for page in pages {
@@ -28,7 +28,7 @@ fn count_both(world: &World, pages: [u64; 2]) {
     });
 }
 
-/// The marks of pages 1 and 2, the first one latched while the second is read.
+/// Reads the markers of pages 1 and 2, holding the latch of page 1 while it reads page 2.
 fn both(world: &World) -> [u8; 2] {
     let step = || {
         let first = world.pool.read(PageId(1))?;
@@ -42,7 +42,7 @@ fn both(world: &World) -> [u8; 2] {
     block_on(world.pool.run(step)).expect("storage does not fail here")
 }
 
-/// Two pages that change in one mini-transaction are never seen half changed.
+/// Checks that a mini-transaction's changes to two pages become visible atomically.
 pub fn mini_transactions_are_seen_whole() {
     let world = World::new(4, 0);
     count_both(&world, [1, 2]);
@@ -61,7 +61,8 @@ pub fn mini_transactions_are_seen_whole() {
     assert_eq!(both(&after), [3, 3]);
 }
 
-/// Whoever holds a latch does not wait for another one for ever, so the order in which latches are taken blocks nobody.
+/// Checks that latching pages in opposite orders cannot deadlock, because a thread that holds a latch waits only briefly for
+/// another.
 pub fn latches_in_opposite_order() {
     let world = World::new(4, 0);
     count_both(&world, [1, 2]);
@@ -71,8 +72,8 @@ pub fn latches_in_opposite_order() {
     assert_eq!(both(&after), [4, 4]);
 }
 
-/// Pages come from the free list, or from the end of the volume without a look at storage, while others ask for the same
-/// pages: a page's first content is never overwritten by what storage had before.
+/// Allocates pages (from the free list, or by extending the volume without a storage read) while another thread fetches the same
+/// pages. The old image from storage must never overwrite a new page's contents.
 pub fn new_pages_against_fetches() {
     let world = World::new(4, 0);
     let allocate = |mark: u8| {
@@ -85,7 +86,7 @@ pub fn new_pages_against_fetches() {
             let seen = || Ok(world.pool.read(page)?[MARK]);
             let read = || block_on(world.pool.run(seen)).expect("storage does not fail here");
             assert_eq!(read(), mark, "{page:?} lost its first content");
-            // The other one may take it from the free list.
+            // The other thread may now reuse the page from the free list.
             world.write(|mtr| mtr.free(page));
         })
     };
@@ -98,6 +99,6 @@ pub fn new_pages_against_fetches() {
     let after = world.clone();
     world.ended(threads);
     let usage = block_on(after.pool.run(|| crate::space::usage(&after.pool))).expect("read");
-    // Whoever came second took what the first one had given back, or a page of its own.
+    // The second allocation either reused the page that the first one freed or got a new page.
     assert!((2..=3).contains(&usage.pages) && usage.free == usage.pages - 1, "{usage:?}");
 }

@@ -1,17 +1,17 @@
-//! The page cache, mini-transactions and B+trees of the engine under a scheduler that tries many interleavings.
+//! Model checking of the engine's page cache, mini-transactions and B+trees under many thread interleavings.
 //!
-//! The modules below are the engine's own files, compiled once more over another [`sync`]: their locks, atomics, sleeps and
-//! time-outs are shuttle's, which runs all threads as coroutines of one and decides at each such operation who goes on. What
-//! a model finds is in the code that users run, and no build of the engine knows of it (decision 22).
+//! The modules below are the engine's own source files, compiled again against a different [`sync`]. Their locks, atomics, sleeps
+//! and timeouts come from shuttle, which runs all threads as coroutines on one thread and chooses the next thread at each such
+//! operation. The models therefore test production code, and no engine build contains model code (decision 22).
 //!
 //! | file | models |
 //! | --- | --- |
-//! | `cache` | pins against eviction, fetches that meet, fail or are dropped, images that must not be stale |
-//! | `latches` | reading what is being written, latches in opposite order, pages made without asking storage |
-//! | `trees` | splits and unlinked leaves under everyone's feet |
+//! | `cache` | pinning against eviction; concurrent, failed and cancelled fetches; stale page images |
+//! | `latches` | reads during writes, latches in opposite order, page allocation without a storage read |
+//! | `trees` | splits and leaf removal during concurrent access |
 //!
-//! `store` is the volume below, `explore` runs a model under the schedulers. What a model cannot see: orderings weaker than
-//! sequential consistency, and anything inside tokio's and the volume's own channels, whose steps count as one.
+//! `store` is the model volume, and `explore` runs a model under the schedulers. The models do not cover memory orderings weaker
+//! than sequential consistency, or the internals of tokio's and the volume's channels, whose operations count as one step.
 
 #[allow(dead_code, unreachable_pub, unused_imports, reason = "layers above use what the models do not")]
 #[path = "../../pages/src/btree/mod.rs"]

@@ -1,5 +1,5 @@
-//! The volume below the cache: that of `sextant_volume::memory`, whose reads take their time and may fail. It checks what
-//! the cache owes it.
+//! The model volume under the page cache. It wraps `sextant_volume::memory`, makes reads slow and fallible, and checks that the
+//! cache uses the volume correctly.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,18 +12,18 @@ use sextant_volume::{BoxFuture, LogStore, PageImage, Reservation, VolumeError};
 
 use crate::sync::{drawn, point, yield_now};
 
-/// See the module. Its own state is not the scheduler's: a look at it is no place to switch.
+/// The model volume. Its own state uses ordinary synchronization, so accessing it is not a scheduling point.
 pub(crate) struct ModelStore {
     pub(crate) memory: Arc<MemoryStore>,
-    /// Reads of pages may fail from now on.
+    /// Whether page reads fail at random.
     pub(crate) failing: AtomicBool,
-    /// Reads begun.
+    /// The number of page reads started.
     pub(crate) reads: AtomicU64,
     under_way: Mutex<BTreeSet<PageId>>,
     reserved: AtomicI64,
 }
 
-/// A read that is under way, until it is answered or dropped.
+/// A guard that marks a page read as in flight until it completes or is cancelled.
 struct UnderWay<'a>(&'a ModelStore, PageId);
 
 impl Drop for UnderWay<'_> {
@@ -43,7 +43,7 @@ impl ModelStore {
         })
     }
 
-    /// What must hold when all is over.
+    /// Checks that no log reservation or page read is outstanding at the end of a model.
     pub(crate) fn check_ended(&self) {
         assert_eq!(self.reserved.load(Ordering::Relaxed), 0, "log space was lost, or given back twice");
         assert!(self.under_way.lock().is_empty(), "a read is still under way");
@@ -111,7 +111,7 @@ impl LogStore for ModelStore {
         Box::pin(self.read(page))
     }
 
-    /// Some of them are left out.
+    /// Reads several pages and omits some of them at random.
     fn read_pages(&self, pages: &[PageId]) -> BoxFuture<'_, Vec<Option<PageImage>>> {
         let under_way: Vec<_> = pages.iter().map(|page| self.begin(*page)).collect();
         Box::pin(async move {
@@ -121,7 +121,7 @@ impl LogStore for ModelStore {
                 let image = if drawn(4) { None } else { self.memory.read_page(read.1).await.ok() };
                 images.push(image.map(PageImage::from));
             }
-            // They may be old by the time they arrive.
+            // The images may be stale by the time they arrive.
             yield_now().await;
             images
         })

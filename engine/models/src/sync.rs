@@ -1,6 +1,6 @@
-//! What the engine's `sync` has, for a scheduler that decides who goes on.
+//! A replacement for the engine's `sync` module that runs under shuttle's scheduler.
 //!
-//! Time stands still but for whoever sleeps or waits with a time limit; whether a limit runs out is drawn.
+//! The clock advances only when a thread sleeps or times out. Whether a timeout expires is chosen at random.
 
 use std::cell::Cell;
 use std::convert::Infallible;
@@ -19,22 +19,22 @@ pub(crate) use shuttle::future::yield_now;
 pub(crate) use shuttle::sync::MutexGuard;
 pub(crate) use shuttle::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
-/// True once in `n` times.
+/// Returns true with a probability of 1 in `n`.
 pub(crate) fn drawn(n: u32) -> bool {
     shuttle::rand::thread_rng().gen_range(0..n) == 0
 }
 
-/// Somebody else may go on here.
+/// Marks a scheduling point, at which another thread may run.
 pub(crate) fn point() {
     AtomicBool::new(false).load(Ordering::SeqCst);
 }
 
 thread_local! {
-    /// All threads of a model are coroutines of one thread.
+    /// The model clock. A thread-local is enough, because all model threads are coroutines on one OS thread.
     static CLOCK: Cell<Duration> = const { Cell::new(Duration::ZERO) };
 }
 
-/// A moment.
+/// A point in time on the model clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Instant(Duration);
 
@@ -52,7 +52,7 @@ impl Add<Duration> for Instant {
     }
 }
 
-/// Counts no wait.
+/// A no-op replacement for the engine's wait event accounting.
 pub(crate) struct Wait;
 
 impl Wait {
@@ -70,7 +70,7 @@ pub(crate) async fn sleep(time: Duration) {
     yield_now().await;
 }
 
-/// The error says that time ran out.
+/// Awaits `future`, or returns an error if the timeout expires.
 pub(crate) async fn timeout<F: Future>(limit: Duration, future: F) -> Result<F::Output, ()> {
     let mut future = pin!(future);
     poll_fn(|cx| match future.as_mut().poll(cx) {
@@ -80,7 +80,7 @@ pub(crate) async fn timeout<F: Future>(limit: Duration, future: F) -> Result<F::
             Poll::Ready(Err(()))
         }
         Poll::Pending => {
-            // Whoever can go on, may: one who only looks at the time again and again is not to be first.
+            // Yield, so that a thread that only polls its timeout does not keep the highest priority.
             shuttle::thread::yield_now();
             cx.waker().wake_by_ref();
             Poll::Pending
@@ -89,7 +89,7 @@ pub(crate) async fn timeout<F: Future>(limit: Duration, future: F) -> Result<F::
     .await
 }
 
-/// `parking_lot`'s mutex has no poison.
+/// A mutex without poisoning, like `parking_lot`'s.
 #[derive(Default)]
 pub(crate) struct Mutex<T>(shuttle::sync::Mutex<T>);
 
@@ -105,11 +105,11 @@ impl<T> Mutex<T> {
 
 struct Holders {
     readers: u32,
-    /// Held, or wanted by one who waits for the readers to go: as with `parking_lot`, no reader comes in any more.
+    /// Whether a writer holds the lock or is waiting for readers to leave. As in `parking_lot`, this blocks new readers.
     writer: bool,
 }
 
-/// A latch with the rules of `parking_lot`'s.
+/// A read-write latch with the semantics of `parking_lot`'s.
 pub(crate) struct RawRwLock {
     holders: Mutex<Holders>,
     freed: Condvar,
@@ -120,7 +120,7 @@ impl RawRwLock {
         self.freed.wait(holders).unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Tries until it works or the time is up.
+    /// Repeats `attempt` until it succeeds or the timeout expires.
     fn within(limit: Duration, mut attempt: impl FnMut() -> bool) -> bool {
         loop {
             if attempt() {
@@ -188,10 +188,10 @@ unsafe impl lock_api::RawRwLock for RawRwLock {
     }
 }
 
-// SAFETY: as above; who gives up has taken nothing.
+// SAFETY: exclusion works as in the `RawRwLock` implementation, and a caller that times out holds no lock.
 unsafe impl lock_api::RawRwLockTimed for RawRwLock {
     type Duration = Duration;
-    /// Nobody waits until a moment.
+    /// Uninhabited, because the engine never waits for a latch with an absolute deadline.
     type Instant = Infallible;
 
     fn try_lock_shared_for(&self, limit: Duration) -> bool {

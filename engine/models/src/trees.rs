@@ -1,4 +1,4 @@
-//! Models of the B+tree: searches that meet splits and leaves that leave the tree, in a cache that is too small for it.
+//! Concurrency models of the B+tree: searches that race with splits and leaf removal, in a cache smaller than the tree.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, ControlFlow};
@@ -9,7 +9,7 @@ use crate::btree::{Direction, Edit, Near, Resume, Tree};
 use crate::cache::World;
 use crate::sync::point;
 
-/// Few entries fill a leaf.
+/// The value size, large enough that a few entries fill a leaf.
 const VALUE_BYTES: usize = 1800;
 
 #[derive(Clone)]
@@ -51,14 +51,14 @@ impl Grove {
         self.get_near(n, &mut Near::default())
     }
 
-    /// By way of the leaf where the last one was found.
+    /// Looks up a key, starting at the leaf of the previous lookup.
     fn get_near(&self, n: u8, near: &mut Near) -> Option<Vec<u8>> {
         let pool = &self.world.pool;
         let step = || self.tree.lookup_near(pool, &key(n), near, |value| value.map(<[u8]>::to_vec));
         block_on(pool.run(step)).expect("storage does not fail here")
     }
 
-    /// All entries, in the order of the scan.
+    /// Returns all entries in scan order.
     fn scan(&self, direction: Direction) -> Vec<(Vec<u8>, Vec<u8>)> {
         let pool = &self.world.pool;
         let (mut all, mut from) = (Vec::new(), Bound::Unbounded);
@@ -82,7 +82,7 @@ impl Grove {
         }
     }
 
-    /// A scan is in order, and `fixed`, which nobody touches, is in it.
+    /// Checks that a scan is ordered and contains the keys in `fixed`, which no thread modifies.
     fn scan_and_check(&self, direction: Direction, fixed: &[u8]) {
         let keys: Vec<_> = self.scan(direction).into_iter().map(|(key, _)| key).collect();
         let ordered = match direction {
@@ -100,7 +100,7 @@ impl Grove {
         self.world.spawn(move |_| run(grove))
     }
 
-    /// Ends the threads; then the tree holds exactly these keys, whichever way it is read.
+    /// Joins the threads, then checks that forward and backward scans return exactly `keys`.
     fn ended(
         self,
         threads: impl IntoIterator<Item = shuttle::thread::JoinHandle<()>>,
@@ -119,7 +119,7 @@ impl Grove {
     }
 }
 
-/// Two grow neighbouring leaves until they split, the root's too; a third finds what was there before all the time.
+/// Two threads insert until adjacent leaves and the root split, while a third must always find the existing keys.
 pub fn splits_under_readers() {
     let grove = Grove::new(7, [10, 20, 30]);
     let left = grove.spawn(|grove| [11, 12, 13].into_iter().for_each(|n| grove.put(n)));
@@ -133,14 +133,15 @@ pub fn splits_under_readers() {
     grove.ended([left, right, reader], [10, 11, 12, 13, 20, 28, 29, 30]);
 }
 
-/// So many neighbours that a leaf of them alone is among them.
+/// Adjacent keys to delete, enough that at least one leaf contains no other keys.
 const GOING: [u8; 8] = [20, 22, 24, 26, 28, 30, 32, 34];
 
 fn with_a_leaf_to_go() -> Grove {
     Grove::new(8, [10, 11].into_iter().chain(GOING).chain([50, 51]))
 }
 
-/// One empties a leaf, which leaves the tree, and its page comes back as another leaf; others are on their way to it.
+/// One thread empties a leaf, which is unlinked and whose page is reused for another leaf, while other threads are descending to
+/// it.
 pub fn unlinked_leaves_under_readers() {
     let grove = with_a_leaf_to_go();
     let remover = grove.spawn(|grove| GOING.into_iter().for_each(|n| grove.remove(n)));
@@ -155,7 +156,7 @@ pub fn unlinked_leaves_under_readers() {
     grove.ended([remover, filler, reader], [10, 11, 50, 51, 60, 61, 62, 63]);
 }
 
-/// One puts into a leaf that another one empties, and whose page a third one may get: what was put is there afterwards.
+/// One thread inserts into a leaf that a second thread empties and whose page a third may reuse. The inserted keys must survive.
 pub fn puts_into_a_leaf_that_goes() {
     let grove = with_a_leaf_to_go();
     let remover = grove.spawn(|grove| GOING.into_iter().for_each(|n| grove.remove(n)));

@@ -1,4 +1,4 @@
-//! Each model under so many schedules that all of them take some seconds. `SEXTANT_MODEL_SCHEDULES=100000` tries more.
+//! Runs each model with enough schedules for the suite to take a few seconds. `SEXTANT_MODEL_SCHEDULES=100000` tries more.
 
 use sextant_models::explore::explore;
 use sextant_models::{cache, latches, trees};

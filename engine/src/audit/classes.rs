@@ -1,11 +1,11 @@
-//! Which statements an engine notes, by the words of PostgreSQL's pgaudit.
+//! The classes of statements that an engine audits, named as in PostgreSQL's pgaudit.
 
 use std::str::FromStr;
 
 use serde::Deserialize;
 use sextant_sql::ChangeClass;
 
-/// `role`, `ddl`, both, `all` or `none`. Failed logins are always noted.
+/// The audited statement classes: `role`, `ddl`, both, `all` or `none`. Failed logins are always audited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Classes {
@@ -14,7 +14,7 @@ pub struct Classes {
 }
 
 impl Default for Classes {
-    /// What an auditor asks for, and what hardly ever happens.
+    /// Audits only role changes, which auditors require and which are rare.
     fn default() -> Classes {
         Classes { role: true, ddl: false }
     }
@@ -42,7 +42,7 @@ impl FromStr for Classes {
                 "none" => classes = Classes { role: false, ddl: false },
                 _ => {
                     return Err(format!(
-                        "\"{word}\" is no class of the audit trail; there are role, ddl, all and none"
+                        "\"{word}\" is not an audit class; valid classes are role, ddl, all and none"
                     ));
                 }
             }

@@ -1,4 +1,4 @@
-//! Failed logins, summed by address: the first is told at once, and then once a minute how many there were.
+//! Aggregates failed logins by client address. The first failure is reported immediately, and later ones as a count once a minute.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -8,25 +8,25 @@ use std::time::Duration;
 
 use sextant_meta::AuditRecord;
 
-/// Between two records of one address.
+/// The minimum interval between two audit records for one address.
 const SUMMED: Duration = Duration::from_secs(60);
-/// Addresses that are told apart; those beyond them are one.
+/// The maximum number of addresses tracked separately. Further addresses share one counter.
 const ADDRESSES_MAX: usize = 100;
 
-/// See the module. Time comes in as an argument, counted from any moment on.
+/// Failed login counts by client address. Callers pass the current time, measured from any fixed origin.
 #[derive(Debug, Default)]
 pub(super) struct Logins(BTreeMap<Option<IpAddr>, Sum>);
 
 #[derive(Debug)]
 struct Sum {
-    /// When its last record was told.
+    /// When the last record for this address was reported.
     told: Duration,
-    /// The last failure since, with how many there were.
+    /// The latest unreported failure. Its `times` field counts all unreported failures.
     last: Option<AuditRecord>,
 }
 
 impl Logins {
-    /// One more: what is to be told of it now.
+    /// Counts a failed login. Returns the record if it must be reported immediately.
     pub(super) fn failed(&mut self, mut record: AuditRecord, now: Duration) -> Option<AuditRecord> {
         if self.0.len() >= ADDRESSES_MAX && !self.0.contains_key(&record.address) {
             record.address = None;
@@ -40,7 +40,8 @@ impl Logins {
         None
     }
 
-    /// Sums whose minute is over, or `all`. Addresses of which nothing came are forgotten.
+    /// Returns the aggregated records whose interval has elapsed, or all of them if `all` is set. Forgets addresses without new
+    /// failures.
     pub(super) fn due(&mut self, now: Duration, all: bool) -> Vec<AuditRecord> {
         let mut due = Vec::new();
         self.0.retain(|_, sum| {

@@ -1,15 +1,16 @@
-//! The audit trail of an engine: who changed roles, rights and settings, who was not let in, which files were read again.
+//! The engine's audit trail: changes to roles, privileges and settings, failed logins, and configuration reloads.
 //!
-//! Each record is a line of the log, under the target `audit`, and goes to the metadata group, which keeps the newest of all engines.
+//! Each record is logged under the target `audit` and sent to the metadata group, which stores the newest records of all engines.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | this one | what is noted, and its way to the group |
-//! | [`classes`] | which statements are |
-//! | `logins` | failed logins, summed |
-//! | `session` | who a session's statements are of |
+//! | this one | creates records and sends them to the metadata group |
+//! | [`classes`] | selects the statements to audit |
+//! | `logins` | aggregates failed logins |
+//! | `session` | attributes statements to a session's user |
 //!
-//! What must hold: nothing waits for the group; what it cannot take for long is forgotten, the oldest first, and counted.
+//! Invariants: no caller waits for the metadata group. If the group is unavailable for long, the oldest queued records are dropped
+//! and counted.
 
 pub mod classes;
 mod logins;
@@ -29,44 +30,44 @@ use classes::Classes;
 use logins::Logins;
 pub(crate) use session::OfSession;
 
-/// Between two looks at what waits.
+/// The interval between sends of the queued records.
 const EVERY: Duration = Duration::from_secs(1);
-/// The same while the group does not answer, or is of an older build.
+/// The retry interval while the metadata group is unreachable or runs an older build.
 const AGAIN: Duration = Duration::from_secs(10);
-/// How long an engine that stops tries to get rid of its last records.
+/// How long a stopping engine tries to send its remaining records.
 const LAST: Duration = Duration::from_secs(1);
-/// Records that wait at most.
+/// The maximum number of queued records.
 const WAITING_MAX: usize = 1000;
-/// Bytes of them in one request, which may have 64 KiB.
+/// The maximum size of the records in one request. A request is limited to 64 KiB.
 const REQUEST_BYTES: usize = 40 << 10;
 
-/// See the module.
+/// An engine's audit trail, with its queue of records for the metadata group.
 #[derive(Debug)]
 pub struct Trail {
-    /// This engine, as records name it.
+    /// The name of this engine in audit records.
     by: String,
     classes: Classes,
     waiting: Mutex<Waiting>,
     logins: Mutex<Logins>,
     began: Instant,
-    /// The id of the next record: counted on from a random number.
+    /// The id of the next record. Ids count up from a random number.
     next: AtomicU64,
 }
 
 #[derive(Debug, Default)]
 struct Waiting {
     records: VecDeque<AuditRecord>,
-    /// Forgotten before the group could take them.
+    /// The number of records dropped before they could be sent.
     lost: u64,
 }
 
 impl Trail {
-    /// The trail of an engine with this name, which notes statements of these classes.
+    /// Creates the audit trail of engine `instance`, which audits statements of the given classes.
     #[must_use]
     pub fn new(instance: &str, classes: Classes) -> Arc<Trail> {
         let mut first = [0; 8];
         if let Err(error) = getrandom::fill(&mut first) {
-            tracing::warn!("the system gives no random numbers: {error}");
+            tracing::warn!("could not get random numbers from the operating system: {error}");
         }
         Arc::new(Trail {
             by: format!("engine {instance}"),
@@ -78,7 +79,7 @@ impl Trail {
         })
     }
 
-    /// A record of now, to be filled in.
+    /// Returns a record with the current time, for the caller to fill in.
     fn record(&self, class: AuditClass, what: impl Into<String>) -> AuditRecord {
         let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         AuditRecord {
@@ -98,13 +99,13 @@ impl Trail {
         }
     }
 
-    /// Notes something.
+    /// Logs a record and queues it for the metadata group.
     fn note(&self, record: AuditRecord) {
         record.tell();
         self.waiting.lock().put(record);
     }
 
-    /// Files were read again, or could not be.
+    /// Audits a successful or failed reload of configuration files.
     pub(crate) fn read_again(&self, what: &str, outcome: Result<String, &str>) {
         let (text, outcome) = match outcome {
             Ok(text) => (text, "in force".to_owned()),
@@ -113,13 +114,14 @@ impl Trail {
         self.note(AuditRecord { text, outcome, ..self.record(AuditClass::Config, what) });
     }
 
-    /// The engine itself has changed something of roles.
+    /// Audits a role change that the engine made on its own.
     pub(crate) fn changed_role(&self, what: &str, text: &str) {
         let outcome = "committed".to_owned();
         self.note(AuditRecord { text: text.to_owned(), outcome, ..self.record(AuditClass::Role, what) });
     }
 
-    /// Somebody was not let in. The log has a line for each; the group gets the first, and then a sum once a minute.
+    /// Audits a failed login. The log has a line for each failure; the metadata group gets the first and then a count once a
+    /// minute.
     pub(crate) fn refused_login(&self, address: IpAddr, user: &str, database: &str, why: &str) {
         let record = AuditRecord {
             user: Some(user.to_owned()),
@@ -133,13 +135,13 @@ impl Trail {
         }
     }
 
-    /// Gives the metadata group what waits, for ever.
+    /// Sends queued records to the metadata group. Never returns.
     pub(crate) async fn send(&self, meta: &MetaClient) -> Infallible {
         loop {
             let pause = match self.send_waiting(meta, false).await {
                 Ok(()) => EVERY,
                 Err(error) => {
-                    tracing::debug!(%error, "the audit trail waits for the metadata group");
+                    tracing::debug!(%error, "could not send audit records to the metadata group; will retry");
                     AGAIN
                 }
             };
@@ -147,10 +149,10 @@ impl Trail {
         }
     }
 
-    /// The same once, at the end.
+    /// Makes one last attempt to send the queued records at shutdown.
     pub(crate) async fn send_last(&self, meta: &MetaClient) {
         if let Ok(Err(error)) = tokio::time::timeout(LAST, self.send_waiting(meta, true)).await {
-            tracing::debug!(%error, "the last records of the audit trail are in this log alone");
+            tracing::debug!(%error, "could not send the final audit records; they exist only in this log");
         }
     }
 
@@ -186,7 +188,7 @@ impl Waiting {
         self.records.push_back(record.shortened());
     }
 
-    /// As many of the oldest as one request takes.
+    /// Returns as many of the oldest records as fit in one request.
     fn first(&self) -> Vec<AuditRecord> {
         let mut room = REQUEST_BYTES;
         let fits = |record: &&AuditRecord| {
@@ -198,9 +200,9 @@ impl Waiting {
         self.records.iter().take_while(fits).cloned().collect()
     }
 
-    /// All up to this one are kept by the group.
+    /// Removes the records up to and including `last`, which the metadata group has stored.
     fn sent(&mut self, last: u64) {
-        // It may have been forgotten meanwhile, and all before it.
+        // The record and its predecessors may have been dropped from the queue in the meantime.
         if let Some(at) = self.records.iter().position(|record| record.id == last) {
             self.records.drain(..=at);
         }

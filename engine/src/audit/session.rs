@@ -1,4 +1,4 @@
-//! What a session's statements change, with whose session it is.
+//! Audits the changes made by a session's statements, with the session's user, database and address.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use sextant_sql::{AuditTrail, AuditedChange, ChangeClass};
 
 use super::Trail;
 
-/// See the module.
+/// The audit trail as used by one session.
 #[derive(Debug)]
 pub(crate) struct OfSession {
     pub(crate) trail: Arc<Trail>,

@@ -1,30 +1,30 @@
-//! The processors that the kernel gives this process, by its control group, where it may say so: the group is its own, and writable. So it
-//! is in most containers. A service of systemd with `Delegate=` may not change its own group's limit, but may make a group below it and limit
-//! that. Both versions of control groups are known.
+//! Limits the process's CPU usage through its cgroup (v1 or v2). The cgroup must be writable and contain only this process, as in
+//! most containers. A systemd service with `Delegate=` cannot change its own cgroup's limit, but can create and limit a child
+//! cgroup.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Where the system shows its control groups.
+/// The mount point of the cgroup file system.
 const ROOT: &str = "/sys/fs/cgroup";
-/// The name of the group that is made below a delegated one.
+/// The name of the child cgroup created under a delegated cgroup.
 const CHILD: &str = "engine";
-/// Length of the time over which the kernel counts, in microseconds: its default.
+/// The kernel's default CPU accounting period, in microseconds.
 const PERIOD_US: u64 = 100_000;
 
 /// A control group that holds this process and nothing else.
 #[derive(Debug)]
 pub(super) struct Cgroup {
     file: PathBuf,
-    /// The second version has quota and period in one file.
+    /// Whether the file holds both quota and period, as in cgroup v2.
     has_period: bool,
-    /// What was there, which is put back.
+    /// The file's original contents, which are restored on drop.
     before: String,
-    /// The group that this process has made below its own, and has moved to. It goes after the limit is put back.
+    /// The child cgroup that this process created and moved into. It is removed after the limit is restored.
     _child: Option<Child>,
 }
 
-/// A group below a delegated one, which holds this process until it is dropped.
+/// A child of a delegated cgroup. It contains this process until it is dropped.
 #[derive(Debug)]
 struct Child {
     parent: PathBuf,
@@ -35,7 +35,7 @@ impl Child {
     fn enter(parent: &Path, pid: u32) -> std::io::Result<Child> {
         fs::create_dir_all(parent.join(CHILD))?;
         let child = Child { parent: parent.to_owned(), pid };
-        // A group hands a controller down only while it has no process itself.
+        // A cgroup can enable a controller for its children only while it has no processes of its own.
         fs::write(parent.join(CHILD).join("cgroup.procs"), pid.to_string())?;
         fs::write(parent.join("cgroup.subtree_control"), "+cpu")?;
         Ok(child)
@@ -44,7 +44,7 @@ impl Child {
 
 impl Drop for Child {
     fn drop(&mut self) {
-        // What stays behind goes with the service.
+        // Errors are ignored: any leftovers are removed when the service stops.
         let _ = fs::write(self.parent.join("cgroup.subtree_control"), "-cpu");
         let _ = fs::write(self.parent.join("cgroup.procs"), self.pid.to_string());
         let _ = fs::remove_dir(self.parent.join(CHILD));
@@ -52,7 +52,7 @@ impl Drop for Child {
 }
 
 impl Cgroup {
-    /// This process's own; `None` where others are in it, or it may not be changed.
+    /// Returns this process's cgroup, or `None` if it contains other processes or is not writable.
     pub(super) fn own() -> Option<Cgroup> {
         let groups = fs::read_to_string("/proc/self/cgroup").ok()?;
         candidates(&groups, Path::new(ROOT))
@@ -74,12 +74,12 @@ impl Cgroup {
     fn writable(folder: &Path, has_period: bool, child: Option<Child>) -> Option<Cgroup> {
         let file = folder.join(if has_period { "cpu.max" } else { "cpu.cfs_quota_us" });
         let before = fs::read_to_string(&file).ok()?.trim().to_owned();
-        // Whether it may be written: with what is there.
+        // Test for write access by writing back the current value.
         fs::write(&file, &before).ok()?;
         Some(Cgroup { file, has_period, before, _child: child })
     }
 
-    /// Lets the process use so many processors, but never more than it could before.
+    /// Limits the process to `processors` CPUs, but never raises the original limit.
     pub(super) fn allow(&self, processors: f64) -> std::io::Result<()> {
         let mut before = self.before.split(' ').map(str::parse::<u64>);
         let (quota, period) = (before.next().and_then(Result::ok), before.next().and_then(Result::ok));
@@ -92,12 +92,13 @@ impl Cgroup {
 
 impl Drop for Cgroup {
     fn drop(&mut self) {
-        // Whoever set the group up finds it as it was, if it is still there.
+        // Restore the original limit, if the cgroup still exists.
         let _ = fs::write(&self.file, &self.before);
     }
 }
 
-/// Folders that may be this process's, by `/proc/self/cgroup`, and whether they are of the second version.
+/// Returns this process's possible cgroup directories according to `/proc/self/cgroup`, each with a flag that is true for cgroup
+/// v2.
 fn candidates(groups: &str, root: &Path) -> Vec<(PathBuf, bool)> {
     let folder = |line: &str| {
         let mut parts = line.splitn(3, ':').skip(1);
@@ -120,7 +121,7 @@ mod tests {
         let service = tempfile::tempdir().unwrap();
         let (own, child) = (service.path(), service.path().join(CHILD));
         fs::write(own.join("cgroup.procs"), "7\n").unwrap();
-        // The service's own limit cannot be written. The kernel makes the child's files.
+        // Make the service's own limit unwritable, and create the child's files as the kernel would.
         fs::create_dir(own.join("cpu.max")).unwrap();
         fs::create_dir(&child).unwrap();
         fs::write(child.join("cpu.max"), "max 100000\n").unwrap();

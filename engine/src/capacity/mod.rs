@@ -1,12 +1,12 @@
-//! An engine takes as much of its machine as its load asks for.
+//! Autoscaling: adjusts an engine's page cache size and CPU allowance to its load.
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | `plan` | how much that is: pure |
-//! | `cgroup` | processors by the kernel's control groups, where these may be changed |
+//! | `plan` | decides the sizes (pure) |
+//! | `cgroup` | enforces the CPU limit through a writable cgroup |
 //!
-//! The page cache gives memory really back; sessions stay where they are. Where no control group can be had, fewer threads of sessions
-//! work at a time.
+//! A shrinking page cache returns its memory to the operating system, and sessions are not moved. Without a usable cgroup, the
+//! engine limits how many session threads run at a time.
 
 mod cgroup;
 mod plan;
@@ -30,9 +30,9 @@ use crate::server::Server;
 use cgroup::Cgroup;
 use plan::{Bounds, Plan, Size, Used, What};
 
-/// Between two looks at the load.
+/// The interval between load samples.
 const LOOK: Duration = Duration::from_secs(1);
-/// Over so many looks the load is told to others.
+/// The number of samples over which the reported load is averaged.
 const MEAN: usize = 3;
 
 static ALLOWED: LazyLock<Gauge> = LazyLock::new(|| {
@@ -47,7 +47,7 @@ static USED: LazyLock<Gauge> = LazyLock::new(|| {
 
 static STEPS: LazyLock<IntCounterVec> = LazyLock::new(|| {
     let help =
-        "Times that the engine's capacity followed its load, by what changed and whether it went up or down";
+        "Autoscaling steps, by resource and direction";
     let steps = register_int_counter_vec!("sextant_engine_capacity_steps_total", help, &["what", "to"])
         .expect("registered once");
     for what in [What::Cache, What::Processors] {
@@ -56,7 +56,7 @@ static STEPS: LazyLock<IntCounterVec> = LazyLock::new(|| {
     steps
 });
 
-/// Shows the metrics from the engine's start on.
+/// Registers the metrics, so that they are exported from startup.
 pub(crate) fn register_metrics() {
     ALLOWED.set(0.0);
     USED.set(0.0);
@@ -72,39 +72,39 @@ impl What {
     }
 }
 
-/// How busy an engine is, for `/health`: whoever spreads sessions over engines, or starts more of them, goes by it.
+/// The engine's load as reported by `/health`, for load balancing and for deciding when to start more engines.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(crate) struct Load {
-    /// Processors that it may have.
+    /// The maximum number of CPUs that the engine may use.
     processors: f64,
-    /// Share of these that it used over the last seconds.
+    /// The fraction of `processors` used over the last few seconds.
     used: f64,
-    /// Connections.
+    /// The number of connections.
     sessions: usize,
 }
 
-/// See the module. One for each process: what an engine has outlives its role.
+/// The autoscaling state. There is one per process, so that the current size survives a change between replica and writer.
 #[derive(Debug)]
 pub(crate) struct Capacity {
     began: Instant,
-    /// The most that there may be.
+    /// The maximum number of CPUs.
     processors: f64,
     is_fixed: bool,
     cgroup: Mutex<Option<Cgroup>>,
     plan: Mutex<Plan>,
-    /// Processors that were used in each of the last seconds.
+    /// The CPU usage in each of the last few seconds.
     used: Mutex<[f64; MEAN]>,
 }
 
 impl Capacity {
-    /// As configured.
+    /// Creates the autoscaler with the configured bounds.
     pub(crate) fn new(config: &EngineConfig) -> Arc<Capacity> {
         let there = std::thread::available_parallelism().map_or(1, usize::from) as f64;
         let most = config.processors_max.unwrap_or(there).min(there);
         let least = config.processors_min.unwrap_or(most).min(most);
         let cache = config.cache_bytes_min.unwrap_or(config.cache_bytes)..=config.cache_bytes;
         let bounds = Bounds { cache_bytes: cache, processors: least..=most };
-        // Nobody's group is touched who did not ask for it.
+        // Leave the cgroup alone unless the configuration asks for a CPU limit.
         let cgroup = if least < there { Cgroup::own() } else { None };
         Capacity::within(bounds, cgroup)
     }
@@ -120,39 +120,41 @@ impl Capacity {
         })
     }
 
-    /// Of an engine that takes what there is, and has a cache of its own size.
+    /// Creates the state for an engine that uses all CPUs and does not resize its cache.
     pub(crate) fn unbounded() -> Arc<Capacity> {
         let there = std::thread::available_parallelism().map_or(1, usize::from) as f64;
         let bounds = Bounds { cache_bytes: usize::MAX..=usize::MAX, processors: there..=there };
         Capacity::within(bounds, None)
     }
 
-    /// Puts the control group back as it was. Tasks that hold this outlive the engine, so the end of the process drops nothing.
+    /// Restores the cgroup's original limit. This must be explicit, because tasks that hold this value outlive the engine and it
+    /// is never dropped.
     pub(crate) fn leave_cgroup(&self) {
         self.cgroup.lock().take();
     }
 
-    /// What to tell of the load.
+    /// Returns the load to report in `/health`.
     pub(crate) fn load(&self, sessions: usize) -> Load {
         let used = self.used.lock().iter().sum::<f64>() / MEAN as f64;
         Load { processors: self.processors, used: (used / self.processors).min(1.0), sessions }
     }
 
-    /// The cache is about to get so many pages that it had before.
+    /// Grows the cache so that it can hold `pages` prewarmed pages.
     pub(crate) fn make_room(&self, pages: usize, pool: &BufferPool) {
         let mut plan = self.plan.lock();
         plan.make_room(pages.saturating_mul(PAGE_SIZE));
         pool.resize(plan.now().cache_bytes);
     }
 
-    /// Another engine writes, whose place this one may take.
+    /// Makes the writer's size this replica's minimum, because the replica may be promoted.
     pub(crate) fn follow(&self, writer: WriterState) {
         let cache_bytes = usize::try_from(writer.cache_bytes).unwrap_or(usize::MAX);
         let processors = f64::from(writer.processors_m) / 1000.0;
         self.plan.lock().follow(Size { cache_bytes, processors });
     }
 
-    /// Looks at the load for ever, and has cache and sessions take what it asks for. Replicas that may take this engine's place are told.
+    /// Samples the load, resizes the cache and the CPU allowance, and reports the size to replicas that may be promoted. Never
+    /// returns.
     pub(crate) async fn tend(&self, pool: &Arc<BufferPool>, server: &Server, source: Option<&Source>) {
         let mut before = Measured::now(pool, server);
         let mut applied = None;
@@ -204,7 +206,7 @@ impl Capacity {
                 from,
                 to,
                 why = step.why,
-                "the engine's {} follows the load",
+                "autoscaling changed the engine's {}",
                 match step.what {
                     What::Cache => "page cache",
                     What::Processors => "share of processors",
@@ -213,8 +215,8 @@ impl Capacity {
         }
     }
 
-    /// Has cache and sessions be as large as planned. `applied` is the size that they have; none while a part could not go yet, which
-    /// goes the next time.
+    /// Applies the planned cache size and CPU allowance. `applied` is the size in effect. It is `None` if some frames could not be
+    /// released yet, in which case the next call retries.
     async fn apply(&self, applied: &mut Option<Size>, pool: &Arc<BufferPool>, server: &Server) {
         let planned = self.plan.lock().now();
         if *applied == Some(planned) {
@@ -223,7 +225,7 @@ impl Capacity {
         let Size { cache_bytes, processors } = planned;
         ALLOWED.set(processors);
         let pool = Arc::clone(pool);
-        // An error is the runtime's end.
+        // The task fails only when the runtime is shutting down.
         let frames_left = spawn_blocking(move || pool.resize(cache_bytes)).await.unwrap_or(0);
         server.allow_processors(processors.ceil() as usize);
         if let Some(cgroup) = &*self.cgroup.lock()
@@ -235,7 +237,7 @@ impl Capacity {
     }
 }
 
-/// What was used up to a moment.
+/// Cumulative resource usage at a point in time.
 struct Measured {
     at: Instant,
     processors: Duration,

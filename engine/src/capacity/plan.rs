@@ -1,82 +1,83 @@
-//! What an engine should take of its machine: a pure core. Once a second it is told what was used, and says what to change, and why.
+//! The autoscaling policy, as a pure core. It receives the resource usage once a second and returns the changes to make, with
+//! reasons.
 //!
-//! | | up, at once | down, an eighth a minute |
+//! | | grows immediately when | shrinks by an eighth per minute when |
 //! | --- | --- | --- |
-//! | page cache | pages come back that left a short time ago | fewer pages were used in the last minute |
-//! | processors | most of what is allowed is used | less was used in every second of the last minute |
+//! | page cache | recently evicted pages are read again | fewer pages were used in the last minute |
+//! | processors | most of the allowance is used | less was used in every second of the last minute |
 //!
-//! What must hold: nothing leaves its bounds, and nothing shrinks below what was used in the last minute.
+//! Invariants: sizes stay within their bounds and never shrink below the usage of the last minute.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// Pages that come back within a second before the cache grows. Fewer cost less than the memory.
+/// The number of recently evicted pages read again per second at which the cache grows. Fewer reads cost less than the extra
+/// memory.
 const CAME_BACK: u64 = 32;
-/// Share of the processors that are allowed from which on more are.
+/// The fraction of the CPU allowance in use at which the allowance grows.
 const BUSY: f64 = 0.8;
-/// Threads of sessions that wait, on the average, from which on more may work. On a host that others use, too, an engine may be held back
-/// and use little all the same.
+/// The average number of waiting session threads at which the CPU allowance grows. On a shared host, an engine can be throttled
+/// even though it uses little CPU.
 const WAITING: f64 = 0.1;
-/// Between two steps down.
+/// The minimum interval between two scale-down steps.
 const CALM: Duration = Duration::from_secs(60);
-/// Of a step down: one in so many parts.
+/// A scale-down step removes `1 / PART` of the current size.
 const PART: usize = 8;
 
-/// What an engine has.
+/// An engine's cache size and CPU allowance.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Size {
     pub(crate) cache_bytes: usize,
     pub(crate) processors: f64,
 }
 
-/// What it may have.
+/// The configured limits of the cache size and the CPU allowance.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Bounds {
     pub(crate) cache_bytes: RangeInclusive<usize>,
     pub(crate) processors: RangeInclusive<f64>,
 }
 
-/// What was used since the last look.
+/// The resource usage since the last sample.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Used {
-    /// Processors, on the average.
+    /// The average number of CPUs in use.
     pub(crate) processors: f64,
-    /// Threads of sessions that waited to be let work, on the average.
+    /// The average number of session threads waiting for their turn to run.
     pub(crate) waiting: f64,
-    /// Bytes of pages that were read again although they had left a short time before.
+    /// The bytes of pages that were read again shortly after their eviction.
     pub(crate) came_back: u64,
 }
 
-/// Something to change.
+/// One scaling decision.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Step {
     pub(crate) what: What,
     pub(crate) to: Size,
-    /// In words.
+    /// The reason, for the log.
     pub(crate) why: String,
 }
 
-/// See [`Step`].
+/// The resource that a [`Step`] changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum What {
     Cache,
     Processors,
 }
 
-/// See the module.
+/// The state of the autoscaling policy.
 #[derive(Debug)]
 pub(crate) struct Plan {
     bounds: Bounds,
     now: Size,
-    /// Not less than the engine whose place this one may take.
+    /// The minimum size: that of the writer, which this engine may replace.
     least: Size,
-    /// When the cache changed last, and the processors.
+    /// When the cache size and the CPU allowance last changed, in that order.
     changed: [Duration; 2],
-    /// The most processors in a second since then.
+    /// The peak one-second CPU usage since the allowance last changed.
     busiest: f64,
 }
 
-/// The page size.
 const PAGE: u64 = sextant_redo::PAGE_SIZE as u64;
 
 impl Bounds {
@@ -87,37 +88,37 @@ impl Bounds {
         }
     }
 
-    /// Whether there is anything to decide.
+    /// Whether the bounds leave no room for scaling.
     pub(crate) fn is_fixed(&self) -> bool {
         self.cache_bytes.start() == self.cache_bytes.end() && self.processors.start() == self.processors.end()
     }
 }
 
 impl Plan {
-    /// Begins with the least.
+    /// Creates a plan that starts at the minimum size.
     pub(crate) fn new(bounds: Bounds) -> Plan {
         let now = Size { cache_bytes: *bounds.cache_bytes.start(), processors: *bounds.processors.start() };
         Plan { bounds, now, least: now, changed: [Duration::ZERO; 2], busiest: 0.0 }
     }
 
-    /// What the engine has now.
+    /// Returns the current size.
     pub(crate) fn now(&self) -> Size {
         self.now
     }
 
-    /// Another engine, whose place this one may take, is as large.
+    /// Sets the minimum size to that of the writer, which this engine may replace.
     pub(crate) fn follow(&mut self, other: Size) {
         self.least = self.bounds.clamp(other);
     }
 
-    /// The cache is about to get so many bytes of pages that it had before.
+    /// Grows the planned cache size to hold `bytes` of prewarmed pages.
     pub(crate) fn make_room(&mut self, bytes: usize) {
         let wanted = Size { cache_bytes: bytes.max(self.now.cache_bytes), ..self.now };
         self.now = self.bounds.clamp(wanted);
     }
 
-    /// What to change at `now`. `used_lately` says how many bytes of pages were used since it was asked last; it is asked once a
-    /// minute at the most.
+    /// Returns the scaling steps to take at `now`. `used_lately` returns the bytes of pages accessed since its previous call, and
+    /// is called at most once a minute.
     pub(crate) fn look(
         &mut self,
         now: Duration,
@@ -159,11 +160,11 @@ impl Plan {
             let wanted = bytes + bytes.max(2 * used.came_back as usize);
             return Some((
                 wanted,
-                format!("{} pages were read again that had just left", used.came_back / PAGE),
+                format!("{} recently evicted pages were read again", used.came_back / PAGE),
             ));
         }
         if bytes < self.least.cache_bytes {
-            return Some((self.least.cache_bytes, "the engine that writes has as much".to_owned()));
+            return Some((self.least.cache_bytes, "matching the writer's cache size".to_owned()));
         }
         let least = self.least.cache_bytes.max(*self.bounds.cache_bytes.start());
         if bytes == least || !self.is_calm(What::Cache, now) {
@@ -173,7 +174,7 @@ impl Plan {
         let less = (bytes - bytes / PART).max(least);
         Some(match used <= less {
             true => (less, format!("{} MiB of pages were used in the last minute", used >> 20)),
-            // Asked again in a minute.
+            // Keep the size and check again in a minute.
             false => (bytes, String::new()),
         })
     }
@@ -186,7 +187,7 @@ impl Plan {
             return Some((2.0 * allowed, why));
         }
         if allowed < self.least.processors {
-            return Some((self.least.processors, "the engine that writes has as many".to_owned()));
+            return Some((self.least.processors, "matching the writer's processor allowance".to_owned()));
         }
         let least = self.least.processors.max(*self.bounds.processors.start());
         if allowed <= least || !self.is_calm(What::Processors, now) {

@@ -1,7 +1,7 @@
-//! The conversation between a startup packet and "you are in".
+//! The authentication exchange that follows the startup packet.
 //!
-//! What must hold: a client that does not know the password learns nothing else, neither from words nor from time: not whether the
-//! user exists, has a password, or had one. The log says it.
+//! Invariants: a client without the password learns nothing from the messages or their timing, including whether the user exists
+//! or has a current or expired password. Only the server log has the reason.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
@@ -20,29 +20,30 @@ use crate::session::{Failure, codes};
 use crate::wire::cursor::Cursor;
 use crate::wire::{Wire, backend};
 
-/// Where too many tries wait, one with the right password may end that: so often the next one looks again, and so long it waits between.
+/// The number of retries, and the delay between them, when too many login attempts are already being throttled. A successful login
+/// in the meantime clears the throttle.
 const LOOKS: u32 = 10;
 const LOOK: Duration = Duration::from_millis(100);
 
-/// Who a startup packet says that its client is.
+/// The unauthenticated identity and origin of a client, from its startup packet.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Claim<'a> {
     pub(crate) user: &'a str,
     pub(crate) database: &'a str,
-    /// Where it is: behind a proxy that is believed, not the proxy.
+    /// The client's address. For a connection through a trusted proxy, this is the address that the proxy reports.
     pub(crate) peer: SocketAddr,
-    /// It has encrypted its connection to that proxy.
+    /// Whether the client's connection to the trusted proxy is encrypted.
     pub(crate) encrypted: bool,
 }
 
-/// Who was let in.
+/// A successfully authenticated client.
 pub(crate) struct Admitted {
     pub(crate) login: Login,
-    /// What it has shown its password with, if it was by SCRAM.
+    /// The client key, if the client authenticated with SCRAM.
     pub(crate) client_key: Option<Key>,
 }
 
-/// Why a client is not let in, as log and metrics say it.
+/// The reason for a failed login, for the log and metrics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Why {
     Rules,
@@ -71,7 +72,7 @@ impl Why {
         Why::Protocol,
     ];
 
-    /// In metrics.
+    /// Returns the metric label.
     pub(super) fn label(self) -> &'static str {
         match self {
             Why::Rules => "rules",
@@ -87,28 +88,28 @@ impl Why {
         }
     }
 
-    /// In the log.
+    /// Returns the description for the log.
     fn text(self) -> &'static str {
         match self {
-            Why::Rules => "the rules do not let it in",
+            Why::Rules => "rejected by the hba_file rules",
             Why::NoRole => "there is no such role",
             Why::NoLogin => "the role may not log in",
             Why::NoPassword => "the role has no password",
             Why::Expired => "the role's password has expired (VALID UNTIL)",
             Why::WrongPassword => "the password is wrong",
             Why::OtherMethod => {
-                "the role's password is kept for md5, and the rule wants scram-sha-256: set it again"
+                "the role has an md5 password, but the rule requires scram-sha-256: set the password again"
             }
-            Why::Certificate => "the client has no certificate, or one for somebody else",
-            Why::TooManyTries => "too many tries from this address wait already",
+            Why::Certificate => "the client certificate is missing or names another user",
+            Why::TooManyTries => "too many failed logins from this address",
             Why::Protocol => "the client broke the protocol",
         }
     }
 }
 
-/// Why the conversation ends early.
+/// The reason why authentication ended early.
 enum Stop {
-    /// The client went away, as psql does to ask its user for the password.
+    /// The client disconnected, as psql does to prompt for a password.
     Gone,
     Refused(Why, SqlError),
     Wire(Failure),
@@ -126,7 +127,7 @@ impl From<SqlError> for Stop {
     }
 }
 
-/// What the rules may want to know of who comes.
+/// The role memberships and network interfaces that pg_hba.conf rules can refer to.
 struct World<'a> {
     view: &'a CatalogView,
     role: Option<u32>,
@@ -141,7 +142,7 @@ impl Surroundings for World<'_> {
     fn networks(&self) -> Vec<Network> {
         let found = if_addrs::get_if_addrs().unwrap_or_else(|error| {
             tracing::warn!(
-                "samehost and samenet fit nobody: the system does not tell its addresses: {error}"
+                "samehost and samenet match no client: could not list the network interfaces: {error}"
             );
             Vec::new()
         });
@@ -154,10 +155,10 @@ impl Surroundings for World<'_> {
 }
 
 impl Door {
-    /// Finds out whether the client is who it says. `None`: it went away.
+    /// Authenticates the client. Returns `None` if the client disconnected.
     ///
     /// # Errors
-    /// What the client is told, after the log was.
+    /// The error to send to the client. A rejected login has already been logged.
     pub(crate) async fn admit(
         &self,
         wire: &mut Wire,
@@ -187,7 +188,7 @@ impl Door {
         let login = sextant_sql::login(database, claim.user, claim.database)?;
         let address = claim.peer.ip().to_canonical();
         let rules = self.rules.read().clone();
-        // Nobody has said who may come: then everybody may, under any name.
+        // Without configured authentication, any client may connect under any user name.
         let is_open = rules.is_none() && !asks_for_passwords(database);
         let (method, certificate) = match rules {
             None if is_open => (Method::Trust, ClientCertificate::Any),
@@ -226,7 +227,7 @@ impl Door {
         Ok(Admitted { login, client_key })
     }
 
-    /// How long the refusal of a wrong password is to take; `None` when too many of them wait already.
+    /// Returns how long to delay the rejection of a wrong password, or `None` if too many attempts are already being delayed.
     async fn turn(&self, address: IpAddr, user: &str) -> Option<Duration> {
         for _ in 0..LOOKS {
             let wait = self.tries.lock().wait(address, user, self.opened.elapsed());
@@ -256,7 +257,7 @@ impl Door {
         };
         let known = verifier(login, method);
         let stand_in = scram::nobody(&secret, &login.name);
-        // Whether it fits, and the client key that shows it.
+        // `Some` if the password is correct, holding the client key if SCRAM was used.
         let keyless = |fits: bool| fits.then_some(None);
         let (fits, why) = match known {
             Ok(Verifier::Md5(digits)) if method == Method::Md5 => {
@@ -279,14 +280,14 @@ impl Door {
             return Ok(client_key);
         }
         self.tries.lock().failed(address, &login.name, self.opened.elapsed());
-        // Who knows the password waits for nobody who does not, though both may come from one address.
+        // Only failures are delayed, so a client with the correct password never waits, even if it shares an attacker's address.
         tokio::time::sleep(wait.saturating_sub(began.elapsed())).await;
         let message = format!("password authentication failed for user \"{}\"", login.name);
         Err(Stop::Refused(why, SqlError::new(codes::INVALID_PASSWORD, message)))
     }
 }
 
-/// What the password is compared with, or why there is nothing.
+/// Returns the role's password verifier, or the reason why it has no usable one.
 fn verifier(login: &Login, method: Method) -> Result<Verifier, Why> {
     if !login.is_role {
         return Err(Why::NoRole);
@@ -301,8 +302,8 @@ fn verifier(login: &Login, method: Method) -> Result<Verifier, Why> {
     }
 }
 
-/// From what the salts of users who do not exist are made: the same on every engine and after every start, and known to nobody who
-/// cannot read passwords' verifiers.
+/// Returns the secret from which the mock salts of nonexistent users are derived. It is the same on every engine and across
+/// restarts, and can be computed only with access to the password verifiers.
 fn secret(database: &Database) -> Option<Key> {
     let view = database.catalog.view(None);
     let verifier = view.roles().filter(|role| role.superuser).find_map(|role| role.password.clone())?;
@@ -313,7 +314,7 @@ fn refused(why: Why, message: impl Into<String>) -> Stop {
     Stop::Refused(why, SqlError::new(codes::INVALID_AUTHORIZATION, message))
 }
 
-/// In PostgreSQL's words, which people look for.
+/// Returns the pg_hba.conf rejection error, in PostgreSQL's wording so that users can search for it.
 fn rejected(caller: &Caller<'_>, by_a_rule: bool) -> SqlError {
     let Caller { user, database, address, encrypted } = caller;
     let how = if *encrypted { "SSL encryption" } else { "no encryption" };
@@ -322,7 +323,7 @@ fn rejected(caller: &Caller<'_>, by_a_rule: bool) -> SqlError {
     SqlError::new(codes::INVALID_AUTHORIZATION, message)
 }
 
-/// The client's answer.
+/// Reads the client's next authentication response.
 async fn answer(wire: &mut Wire, expected: &str) -> Result<Bytes, Stop> {
     wire.flush().await?;
     match wire.next().await? {
@@ -338,7 +339,7 @@ fn violation(message: impl Into<String>) -> SqlError {
     SqlError::new(codes::PROTOCOL_VIOLATION, message)
 }
 
-/// The text of a password message.
+/// Parses the text of a password message.
 fn password(body: &Bytes) -> SqlResult<&str> {
     let mut cursor = Cursor::new(body);
     let text = cursor.string().and_then(|text| cursor.end().map(|()| text));
@@ -365,7 +366,7 @@ async fn in_clear(
     backend::ask_password(&mut wire.out);
     let body = answer(wire, "password").await?;
     let (user, password) = (user.to_owned(), password(&body)?.to_owned());
-    // Milliseconds of work, for which no session has to wait. As long for who does not exist as for others.
+    // Hashing takes milliseconds, so it runs off the session threads. It takes equally long for users that do not exist.
     let compare = move || match known {
         Some(scram @ Verifier::Scram(_)) => scram.admits(&user, &password),
         other => {
@@ -374,10 +375,10 @@ async fn in_clear(
         }
     };
     let compared = tokio::task::spawn_blocking(compare).await;
-    compared.map_err(|error| SqlError::internal(format!("a password was not compared: {error}")).into())
+    compared.map_err(|error| SqlError::internal(format!("could not verify the password: {error}")).into())
 }
 
-/// The client key, if the client knows the password.
+/// Runs the SCRAM exchange. Returns the client key if the password is correct.
 async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
     let binding = wire.binding().map(<[u8]>::to_vec);
     let offered = Mechanism::offered(binding.as_deref());
@@ -390,7 +391,7 @@ async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
     let mechanism =
         *chosen.ok_or_else(|| violation("client selected an invalid SASL authentication mechanism"))?;
     let first = match cursor.i32().map_err(malformed)? {
-        // The client waits to be asked once more.
+        // The client sent no initial response and waits for an empty challenge.
         -1 => {
             backend::continue_sasl(&mut wire.out, "");
             answer(wire, "SASL").await?
@@ -409,6 +410,6 @@ async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
 fn chance<const N: usize>() -> SqlResult<[u8; N]> {
     let mut bytes = [0; N];
     let filled = getrandom::fill(&mut bytes);
-    filled.map_err(|error| SqlError::internal(format!("the system gives no random numbers: {error}")))?;
+    filled.map_err(|error| SqlError::internal(format!("could not get random numbers from the operating system: {error}")))?;
     Ok(bytes)
 }

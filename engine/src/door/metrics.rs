@@ -1,4 +1,4 @@
-//! What the door counts.
+//! Metrics for authentication and TLS.
 
 use std::sync::LazyLock;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -9,7 +9,7 @@ use super::login::Why;
 
 /// Logins that failed, by reason.
 pub(super) static FAILURES: LazyLock<IntCounterVec> = LazyLock::new(|| {
-    let opts = Opts::new("sextant_sql_login_failures_total", "Clients that were not let in, by reason");
+    let opts = Opts::new("sextant_sql_login_failures_total", "Failed logins, by reason");
     register_int_counter_vec!(opts, &["reason"]).expect("registered once")
 });
 
@@ -22,12 +22,12 @@ pub(crate) static HANDSHAKES: LazyLock<IntCounterVec> = LazyLock::new(|| {
 static CERTIFICATE_ENDS: LazyLock<IntGauge> = LazyLock::new(|| {
     register_int_gauge!(
         "sextant_sql_tls_certificate_end_seconds",
-        "Unix time at which the certificate for clients ends; 0 without TLS"
+        "Unix time at which the server certificate for SQL clients expires; 0 without TLS"
     )
     .expect("registered once")
 });
 
-/// Shows everything from the start.
+/// Registers the metrics, so that they are exported from startup.
 pub(crate) fn register() {
     LazyLock::force(&CERTIFICATE_ENDS);
     Why::ALL.iter().for_each(|why| _ = FAILURES.with_label_values(&[why.label()]));
@@ -36,7 +36,7 @@ pub(crate) fn register() {
     }
 }
 
-/// Says until when the certificate is good.
+/// Publishes the expiry time of the server certificate.
 pub(super) fn certificate_ends(at: Option<SystemTime>) {
     let seconds = at.and_then(|at| at.duration_since(UNIX_EPOCH).ok()).map_or(0, |since| since.as_secs());
     CERTIFICATE_ENDS.set(i64::try_from(seconds).unwrap_or(i64::MAX));

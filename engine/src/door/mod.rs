@@ -1,18 +1,18 @@
-//! SQL's door: who is let in, and how a client shows that it is who it says.
+//! Authentication and TLS for SQL clients.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | this one | rules and certificates as they are now, and reading them again |
-//! | [`rules`] | a file like pg_hba.conf: who may come from where, and what it has to show |
-//! | `login` | the conversation up to "you are in" |
-//! | `passing` | what a router needs to move a session that has a password |
-//! | [`scram`] | SCRAM-SHA-256, the server's side |
-//! | [`tls`] | certificates, and what passwords are bound to |
-//! | `tries` | guessing gets slow |
-//! | `metrics` | who was not let in, and when the certificate ends |
+//! | this one | holds and reloads the current rules and certificates |
+//! | [`rules`] | pg_hba.conf rules |
+//! | `login` | the authentication exchange |
+//! | `passing` | hands a SCRAM client key to a router, so that it can move the session |
+//! | [`scram`] | the server side of SCRAM-SHA-256 |
+//! | [`tls`] | certificates and channel binding |
+//! | `tries` | throttles password guessing |
+//! | `metrics` | failed logins and certificate expiry |
 //!
-//! What must hold: without rules and passwords everybody is let in, as a superuser; once a superuser has a password nobody is let in
-//! without one. Files that cannot be used change nothing. Open sessions feel neither new rules nor new certificates.
+//! Invariants: without rules and passwords, every client is accepted as a superuser. Once a superuser has a password, every client
+//! needs one. Reloading invalid files changes nothing. New rules and certificates do not affect open sessions.
 
 mod login;
 mod metrics;
@@ -42,49 +42,49 @@ use rules::{ClientCertificate, Connections, Network, Rules};
 use tls::Tls;
 use tries::Tries;
 
-/// Between two looks at whether certificates have changed.
+/// The interval between checks for changed certificate files.
 const LOOK: Duration = Duration::from_secs(2);
 
-/// Where rules and certificates are.
+/// The paths of the authentication rules and the TLS files.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Files {
-    /// The rules; without them a password is asked for as soon as a superuser has one.
+    /// The pg_hba.conf file. Without it, passwords are required as soon as a superuser has one.
     pub rules: Option<PathBuf>,
-    /// The certificate; without it there is no TLS.
+    /// The TLS files. Without them, TLS is disabled.
     pub tls: Option<tls::Files>,
 }
 
-/// See the module.
+/// The authenticator for SQL clients: it holds the current pg_hba.conf rules, the TLS configuration and the login throttle.
 pub struct Door {
     files: Files,
-    /// Where the port is.
+    /// The address of the SQL port.
     listen: SocketAddr,
-    /// Proxies that are believed what they say of their clients.
+    /// The networks of proxies that are trusted to report their clients' addresses.
     proxies: Vec<Network>,
     rules: RwLock<Option<Arc<Rules>>>,
     tls: RwLock<Option<Arc<Tls>>>,
     tries: Mutex<Tries>,
-    /// From when on `tries` counts time.
+    /// The time origin for `tries`.
     opened: Instant,
-    /// For what is shown to users who do not exist, while no superuser has a password.
+    /// The secret for the mock SCRAM salts of nonexistent users, used while no superuser has a password.
     secret: Key,
-    /// Who hears of those that are not let in.
+    /// The audit trail that records failed logins.
     trail: Arc<Trail>,
 }
 
 impl Door {
-    /// Reads the files of a door at `listen`.
+    /// Loads the rules and TLS files for the SQL port at `listen`.
     ///
     /// # Errors
-    /// A text that names the file, the line and the cause.
+    /// A message that names the file, the line and the cause.
     pub fn new(files: Files, listen: SocketAddr) -> Result<Arc<Door>, String> {
         Door::noting(files, (listen, Vec::new()), Trail::new("", Classes::default()))
     }
 
-    /// The same with an audit trail, and with the networks of proxies that are believed what they say of their clients.
+    /// Like [`Door::new`], but with an audit trail and the networks of trusted proxies.
     ///
     /// # Errors
-    /// The same.
+    /// A message that names the file, the line and the cause.
     pub fn noting(
         files: Files,
         (listen, proxies): (SocketAddr, Vec<Network>),
@@ -94,7 +94,7 @@ impl Door {
         let tls = files.tls.as_ref().map(tls::Files::load).transpose().map_err(|error| error.to_string())?;
         let mut secret = Key::default();
         getrandom::fill(&mut secret)
-            .map_err(|error| format!("the system gives no random numbers: {error}"))?;
+            .map_err(|error| format!("could not get random numbers from the operating system: {error}"))?;
         let door = Door {
             files,
             listen,
@@ -110,7 +110,7 @@ impl Door {
         Ok(Arc::new(door))
     }
 
-    /// A door on loopback without rules and TLS.
+    /// Creates an authenticator for a loopback port, without rules or TLS.
     #[must_use]
     pub fn plain() -> Arc<Door> {
         Arc::new(Door {
@@ -126,17 +126,17 @@ impl Door {
         })
     }
 
-    /// Whether what comes from this address may say whom it speaks for.
+    /// Whether `address` belongs to a trusted proxy, which may report its client's address.
     pub(crate) fn believes(&self, address: IpAddr) -> bool {
         self.proxies.iter().any(|network| network.contains(address.to_canonical()))
     }
 
-    /// Who hears of those that are not let in, and of what sessions change.
+    /// Returns the audit trail for failed logins and for changes made by sessions.
     pub(crate) fn trail(&self) -> &Arc<Trail> {
         &self.trail
     }
 
-    /// What connections are encrypted with, if they can be.
+    /// Returns the current TLS configuration, if TLS is enabled.
     pub(crate) fn tls(&self) -> Option<Arc<Tls>> {
         self.tls.read().clone()
     }
@@ -146,7 +146,7 @@ impl Door {
         *self.tls.write() = tls.map(Arc::new);
     }
 
-    /// Reads the files again at SIGHUP, and certificates whenever they have changed. Never ends.
+    /// Reloads all files on SIGHUP, and the certificates whenever they change. Never returns.
     pub async fn watch(self: Arc<Door>) -> Infallible {
         let mut hangups = signal(SignalKind::hangup()).ok();
         let mut seen = self.files.stamps();
@@ -163,25 +163,25 @@ impl Door {
             };
             let door = Arc::clone(&self);
             let before = seen.clone();
-            // A file system that does not answer holds up nobody else.
+            // Read on a blocking thread, so that a hung file system does not stall other tasks.
             if let Ok(now) = tokio::task::spawn_blocking(move || door.look(asked, &before)).await {
                 seen = now;
             }
         }
     }
 
-    /// Reads what is to be read again; how the files look now.
+    /// Reloads all files if `asked`, or the TLS files if they changed. Returns their metadata for change detection.
     fn look(&self, asked: bool, before: &[Stamp]) -> Vec<Stamp> {
         let now = self.files.stamps();
         if asked && let Some(path) = &self.files.rules {
             match self.files.read_rules(path) {
                 Ok(rules) => {
-                    tracing::info!(file = %path.display(), "new connections follow the rules as they are now");
+                    tracing::info!(file = %path.display(), "authentication rules reloaded; they apply to new connections");
                     *self.rules.write() = Some(Arc::new(rules));
                     self.trail.read_again("rules read again", Ok(path.display().to_string()));
                 }
                 Err(error) => {
-                    tracing::error!("the rules from before stay in force: {error}");
+                    tracing::error!("could not reload the authentication rules; keeping the previous rules: {error}");
                     self.trail.read_again("rules read again", Err(&error));
                 }
             }
@@ -191,13 +191,13 @@ impl Door {
         {
             match files.load() {
                 Ok(tls) => {
-                    tracing::info!(file = %files.certificate.display(), "new connections get the certificate as it is now");
+                    tracing::info!(file = %files.certificate.display(), "certificate reloaded; it applies to new connections");
                     self.take_tls(Some(tls));
                     let file = files.certificate.display().to_string();
                     self.trail.read_again("certificate read again", Ok(file));
                 }
                 Err(error) => {
-                    tracing::error!("the certificate from before stays in use: {error}");
+                    tracing::error!("could not reload the certificate; keeping the previous one: {error}");
                     self.trail.read_again("certificate read again", Err(&error.to_string()));
                 }
             }
@@ -208,7 +208,7 @@ impl Door {
         now
     }
 
-    /// Why everybody who reaches the port from elsewhere is let in, if that is so.
+    /// Returns a warning with the reason if remote clients can connect without authentication.
     #[must_use]
     pub fn is_open_to_all(&self, database: &Database) -> Option<String> {
         if self.listen.ip().is_loopback() {
@@ -227,7 +227,8 @@ impl Door {
 }
 
 impl Door {
-    /// The file of rules as it is now, which may not be in force yet: a mistake can be seen before it is.
+    /// Returns the rules in the file on disk for `pg_hba_file_rules`. They may not be loaded yet, so errors are visible before a
+    /// reload.
     pub(crate) fn host_rules(&self) -> Vec<HostRule> {
         let Some(path) = &self.files.rules else { return Vec::new() };
         match std::fs::read_to_string(path) {
@@ -240,8 +241,8 @@ impl Door {
     }
 }
 
-/// Whether a password is asked for where there are no rules. A superuser that may not log in counts too: to take LOGIN from the
-/// only one with a password must not open the door.
+/// Whether passwords are required in the absence of rules. Superusers without LOGIN count too, so that revoking LOGIN from the
+/// only one with a password does not disable authentication.
 fn asks_for_passwords(database: &Database) -> bool {
     let view = database.catalog.view(None);
     view.roles().any(|role| role.superuser && role.password.is_some())
@@ -267,14 +268,14 @@ impl Files {
             && let Some(rule) = rules.iter().find(|rule| rule.connections == Connections::Encrypted)
         {
             tracing::warn!(
-                "{name}, line {}: it never fits, for there is no TLS: ssl_cert_file is not set",
+                "{name}, line {}: the rule can never match, because ssl_cert_file is not set and TLS is disabled",
                 rule.line
             );
         }
         Ok(rules)
     }
 
-    /// How the files of TLS look now.
+    /// Returns the metadata of the TLS files, for change detection.
     fn stamps(&self) -> Vec<Stamp> {
         pem::stamps(self.tls.iter().flat_map(tls::Files::paths))
     }
@@ -322,7 +323,7 @@ mod tests {
         let tls = tls::Files { certificate: path("crt"), key: path("key"), authorities: None, revoked: None };
         let make = || rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("a certificate");
         let write = |name: &str, text: String| {
-            // Another file under the name, as whoever renews certificates does it.
+            // Replace the file by renaming, as certificate renewal tools do.
             std::fs::write(path("new"), text).expect("written");
             std::fs::rename(path("new"), path(name)).expect("renamed");
         };

@@ -1,7 +1,8 @@
-//! What a router needs to log a session in at another engine, where its client is not asked again: the client key of SCRAM
-//! (RFC 5802), sealed for the router's key (HPKE, RFC 9180). Whoever has it can log in until the password changes.
+//! Encrypts a session's SCRAM client key (RFC 5802) for a router's public key (HPKE, RFC 9180). The router uses it to log the
+//! session in at another engine without asking the client again. The key allows logins until the password changes.
 //!
-//! What must hold: only a router that the operator has named gets one, and only for a client that has just shown its password.
+//! Invariants: only a router that the operator has configured receives a key, and only for a client that has just authenticated
+//! with its password.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -11,7 +12,7 @@ use sextant_node::router_key::PURPOSE;
 pub(crate) use sextant_node::router_key::{ASKS, TELLS};
 use sextant_values::password::Key;
 
-/// The client key as the router with this key can read it; `None` for a key that is none.
+/// Encrypts the client key for the router's public key. Returns `None` if the router's key is invalid.
 pub(crate) fn sealed(client: &Key, router: &str) -> Option<String> {
     let router = HpkePublicKey(BASE64.decode(router).ok()?);
     let (encapsulated, sealed) = SUITE.seal(PURPOSE, &[], client, &router).ok()?;

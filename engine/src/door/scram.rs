@@ -1,8 +1,8 @@
-//! The server's side of SCRAM-SHA-256 and SCRAM-SHA-256-PLUS (RFC 5802, RFC 7677): two messages in, two answers out. Channel
-//! binding is `tls-server-end-point` (RFC 5929). Errors are PostgreSQL's.
+//! The server side of SCRAM-SHA-256 and SCRAM-SHA-256-PLUS (RFC 5802, RFC 7677): two client messages and two responses. Channel
+//! binding is `tls-server-end-point` (RFC 5929). Errors match PostgreSQL's.
 //!
-//! What must hold: whether the password is wrong, or the user has none or does not exist, is told by the last answer alone, and
-//! it is the same for all of them. Whoever has no verifier gets one that no password fits ([`nobody`]).
+//! Invariants: a wrong password, a missing password and an unknown user all fail in the same way, and only at the final response.
+//! A user without a verifier gets a mock verifier that matches no password ([`nobody`]).
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -14,28 +14,28 @@ use subtle::ConstantTimeEq;
 
 use crate::session::codes;
 
-/// Bytes of chance in the server's part of the nonce, as PostgreSQL takes them.
+/// The number of random bytes in the server's part of the nonce, as in PostgreSQL.
 pub const NONCE_BYTES: usize = 18;
-/// The one kind of channel binding that TLS 1.3 leaves to PostgreSQL's clients.
+/// The only channel binding type that PostgreSQL clients can use with TLS 1.3.
 const BINDING: &str = "tls-server-end-point";
 
-/// What the client chose of what it was offered.
+/// The SASL mechanism that the client selected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mechanism {
     /// `SCRAM-SHA-256`.
     Plain,
-    /// `SCRAM-SHA-256-PLUS`: the password also proves that nobody stands between client and server.
+    /// `SCRAM-SHA-256-PLUS`: adds channel binding, which detects a man in the middle.
     Plus,
 }
 
 impl Mechanism {
-    /// What is offered, the better first: PLUS where there is something to bind to.
+    /// Returns the mechanisms to offer, strongest first. PLUS is offered only if channel binding data is available.
     #[must_use]
     pub fn offered(binding: Option<&[u8]>) -> &'static [Mechanism] {
         if binding.is_some() { &[Mechanism::Plus, Mechanism::Plain] } else { &[Mechanism::Plain] }
     }
 
-    /// Its name in the protocol.
+    /// Returns the mechanism's SASL name.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -45,19 +45,20 @@ impl Mechanism {
     }
 }
 
-/// An exchange after its first answer.
+/// The state of an exchange after the server-first-message.
 #[derive(Debug)]
 pub struct Challenge {
     verifier: Scram,
-    /// Both parts.
+    /// The combined client and server nonce.
     nonce: String,
-    /// What the client must repeat of its first message, and what the channel is bound to.
+    /// The GS2 header and channel binding data that the client must repeat in its final message.
     bound: Vec<u8>,
-    /// The client's first message without its head, and the server's first.
+    /// The client-first-message without its GS2 header, followed by the server-first-message.
     transcript: String,
 }
 
-/// The verifier of somebody who has none. Its salt is always the same for a `user`, as a real one is; no password fits the keys.
+/// Returns a mock verifier for a user that has none. Like a real one, its salt is stable for a given `user`. No password matches
+/// its keys.
 #[must_use]
 pub fn nobody(secret: &Key, user: &str) -> Scram {
     let derived = |what: &[u8]| keyed_hash(secret, &[what, user.as_bytes()]);
@@ -65,11 +66,11 @@ pub fn nobody(secret: &Key, user: &str) -> Scram {
     Scram { iterations: ITERATIONS, salt, stored_key: derived(b"stored"), server_key: derived(b"server") }
 }
 
-/// Takes the client's first message. `binding` is the hash of the server's certificate, if it has been offered; the answer is to
-/// be sent.
+/// Processes the client-first-message and returns the exchange state and the response to send. `binding` is the hash of the
+/// server's certificate, if channel binding was offered.
 ///
 /// # Errors
-/// The message is malformed, wants what is not offered, or was changed on its way (08P01, 0A000, 28000).
+/// The message is malformed, requests something that was not offered, or was tampered with (08P01, 0A000, 28000).
 pub fn begin(
     mechanism: Mechanism,
     binding: Option<&[u8]>,
@@ -94,7 +95,7 @@ pub fn begin(
         return Err(unsupported("client requires an unsupported SCRAM extension"));
     }
     let mut attributes = bare.split(',');
-    // The name here is ignored: that of the startup packet counts.
+    // The user name here is ignored in favor of the one in the startup packet.
     attribute('n', attributes.next())?;
     let theirs = attribute('r', attributes.next())?;
     if theirs.is_empty() || !theirs.bytes().all(|byte| matches!(byte, 0x21..=0x7e)) {
@@ -106,14 +107,14 @@ pub fn begin(
     Ok((Challenge { verifier, nonce, bound, transcript: format!("{bare},{answer}") }, answer))
 }
 
-/// The data that the channel is bound to, if the client's flag goes with what it chose and was offered.
+/// Checks the client's channel binding flag against the selected and offered mechanisms, and returns the binding data.
 fn check_binding<'a>(mechanism: Mechanism, offered: Option<&'a [u8]>, flag: &str) -> SqlResult<&'a [u8]> {
     match (flag, mechanism, offered) {
         ("n" | "y", Mechanism::Plus, _) => Err(malformed(
             "The client selected SCRAM-SHA-256-PLUS, but the SCRAM message does not include channel binding data."
                 .to_owned(),
         )),
-        // Somebody may have taken the better offer out on its way.
+        // A man in the middle may have removed PLUS from the offered mechanisms.
         ("y", Mechanism::Plain, Some(_)) => {
             Err(SqlError::new(codes::INVALID_AUTHORIZATION, "SCRAM channel binding negotiation error").detail(
                 "The client supports SCRAM channel binding but thinks the server does not.  However, this server does support \
@@ -139,11 +140,11 @@ fn check_binding<'a>(mechanism: Mechanism, offered: Option<&'a [u8]>, flag: &str
 }
 
 impl Challenge {
-    /// Takes the client's last message. The answer shows it that the server knows the password too, and comes with the client key;
-    /// `None` when the client does not know it.
+    /// Processes the client-final-message. Returns the server-final-message, which proves that the server has the verifier, and
+    /// the client key. Returns `None` if the password is wrong.
     ///
     /// # Errors
-    /// The message is malformed, belongs to another exchange or to another channel (08P01, 28000).
+    /// The message is malformed or belongs to another exchange or channel (08P01, 28000).
     pub fn finish(self, message: &[u8]) -> SqlResult<Option<(String, Key)>> {
         let message = text(message)?;
         let (before, proof) = message
@@ -188,7 +189,7 @@ fn next<'a>(parts: &mut impl Iterator<Item = &'a str>) -> SqlResult<&'a str> {
     parts.next().ok_or_else(|| malformed("Comma expected, but found end of message.".to_owned()))
 }
 
-/// The value of the attribute that has to come now.
+/// Checks that `part` is the attribute `name`, and returns its value.
 fn attribute(name: char, part: Option<&str>) -> SqlResult<&str> {
     let value = part.and_then(|part| part.strip_prefix(name)?.strip_prefix('='));
     value.ok_or_else(|| match part.and_then(|part| part.chars().next()) {
@@ -201,7 +202,7 @@ fn attribute(name: char, part: Option<&str>) -> SqlResult<&str> {
     })
 }
 
-/// What a client sent, fit for its error: short and printable.
+/// Truncates and escapes client input for use in an error message.
 fn shown(text: &str) -> String {
     text.chars().take(32).flat_map(char::escape_default).collect()
 }
@@ -234,7 +235,7 @@ mod tests {
         }
     }
 
-    /// A client of the RFC, written from it: `head` is what it says about channel binding, `data` what it binds to.
+    /// Builds a client-final-message as the RFC specifies. `head` is the GS2 header and `data` the channel binding data.
     fn client_last(password: &str, head: &str, data: &[u8], bare: &str, answer: &str) -> String {
         let field = |name: &str| answer.split(',').find_map(|part| part.strip_prefix(name)).expect("a field");
         let (nonce, salt) = (field("r="), BASE64.decode(field("s=")).expect("base64"));
@@ -274,7 +275,7 @@ mod tests {
             panic!("not SCRAM")
         };
         assert_eq!(known.salt, salt);
-        // The server's nonce of the RFC is no base64 of 18 bytes, so the exchange is put together here.
+        // The RFC's server nonce is not 18 bytes in base64, so the state is built by hand.
         let nonce = "rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
         let challenge = Challenge {
             verifier: known,
@@ -307,7 +308,7 @@ mod tests {
     fn a_better_offer_cannot_be_taken_out_on_its_way() {
         let error = exchange(Mechanism::Plain, Some(&HASH), "y,,", b"", "pencil").expect_err("downgraded");
         assert_eq!(error.sqlstate, "28000");
-        // A client that cannot bind says so and is served.
+        // A client that declares no support for channel binding is accepted.
         assert_eq!(exchange(Mechanism::Plain, Some(&HASH), "n,,", b"", "pencil"), Ok(true));
     }
 

@@ -1,4 +1,4 @@
-//! TLS for clients: certificate, key and authorities from PEM files, and what a handshake tells of both sides.
+//! TLS for SQL clients: loads the certificate, key and authorities from PEM files, and reports the results of a handshake.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -22,26 +22,26 @@ use crate::wire::Wire;
 /// The protocol's name in ALPN.
 const ALPN: &[u8] = b"postgresql";
 
-/// Where everything is.
+/// The paths of the TLS files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Files {
-    /// The server's certificate, and those between it and its authority.
+    /// The server's certificate, followed by any intermediate certificates.
     pub certificate: PathBuf,
-    /// Its key.
+    /// The server's private key.
     pub key: PathBuf,
-    /// Authorities that clients' certificates may come from.
+    /// The certificate authorities trusted for client certificates.
     pub authorities: Option<PathBuf>,
-    /// Certificates of theirs that count no more.
+    /// The certificate revocation list for client certificates.
     pub revoked: Option<PathBuf>,
 }
 
-/// What connections are encrypted with from now on.
+/// The TLS configuration for new connections.
 pub struct Tls {
-    /// Makes handshakes.
+    /// The acceptor that performs handshakes.
     pub acceptor: TlsAcceptor,
-    /// What passwords can be bound to; `None` for a certificate whose signature has no hash of its own (Ed25519).
+    /// The SCRAM channel binding data. It is `None` if the certificate's signature algorithm has no separate hash (Ed25519).
     pub binding: Option<Vec<u8>>,
-    /// Until when the certificate is good.
+    /// The certificate's expiry time.
     pub ends: Option<SystemTime>,
 }
 
@@ -52,16 +52,16 @@ impl std::fmt::Debug for Tls {
 }
 
 impl Files {
-    /// All of them.
+    /// Returns all configured paths.
     pub fn paths(&self) -> impl Iterator<Item = &Path> {
         let further = self.authorities.iter().chain(&self.revoked);
         [&self.certificate, &self.key].into_iter().chain(further).map(PathBuf::as_path)
     }
 
-    /// Reads them.
+    /// Loads the files into a TLS configuration.
     ///
     /// # Errors
-    /// One cannot be read, holds no PEM of its kind, or does not belong to the others.
+    /// A file cannot be read, lacks the expected PEM content, or does not match the other files.
     pub fn load(&self) -> Result<Tls, TlsError> {
         let chain: Vec<CertificateDer<'static>> = certificates(&self.certificate)?;
         let key = pem::key(&self.key)?;
@@ -74,7 +74,7 @@ impl Files {
             Some(path) => {
                 let roots = Arc::new(pem::authorities(path)?);
                 let verifier = WebPkiClientVerifier::builder_with_provider(roots, provider);
-                // Who needs one is for the rules to say.
+                // The pg_hba.conf rules decide which clients need a certificate.
                 let verifier = verifier.allow_unauthenticated().with_crls(self.revoked()?).build();
                 builder.with_client_cert_verifier(verifier.map_err(|error| TlsError::content(path, error))?)
             }
@@ -87,9 +87,10 @@ impl Files {
             )
         })?;
         config.alpn_protocols = vec![ALPN.to_vec()];
-        // As PostgreSQL does (ssl_prefer_server_ciphers): OpenSSL's clients ask for the dearest first.
+        // Use the server's cipher order, like PostgreSQL's ssl_prefer_server_ciphers. OpenSSL clients list the slowest cipher
+        // first.
         config.ignore_client_order = true;
-        // Sessions last. To take one up again without a handshake would pass by what was changed or revoked since.
+        // Disable session resumption: connections are long-lived, and resuming would bypass certificate changes and revocations.
         config.session_storage = Arc::new(NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
         let own = first.as_ref().and_then(|der| Certificate::from_der(der).ok());
@@ -110,7 +111,7 @@ impl Files {
     }
 }
 
-/// The cheapest ciphers come first: AES with keys of 128 bits.
+/// Returns the crypto provider, with the fastest ciphers (AES-128) first.
 fn provider() -> CryptoProvider {
     let mut provider = aws_lc_rs::default_provider();
     let is_cheap = |suite: &SupportedCipherSuite| {
@@ -129,7 +130,8 @@ fn provider() -> CryptoProvider {
     provider
 }
 
-/// `tls-server-end-point` (RFC 5929): the certificate's hash by the hash of its own signature, SHA-256 for those that are too weak.
+/// Computes the `tls-server-end-point` binding (RFC 5929): the certificate's hash, using its signature's hash algorithm, or
+/// SHA-256 if that is too weak.
 fn endpoint(der: &[u8], certificate: &Certificate) -> Option<Vec<u8>> {
     match certificate.signature_algorithm().oid.to_string().as_str() {
         // RSA with MD5, SHA-1 and SHA-256; ECDSA with SHA-1 and SHA-256.
@@ -144,7 +146,7 @@ fn endpoint(der: &[u8], certificate: &Certificate) -> Option<Vec<u8>> {
     }
 }
 
-/// How a connection is encrypted, for `pg_stat_ssl`.
+/// Returns the connection's TLS details for `pg_stat_ssl`.
 #[must_use]
 pub fn encryption(wire: &Wire) -> Option<Encryption> {
     let (version, suite) = wire.suite()?;
@@ -158,12 +160,12 @@ pub fn encryption(wire: &Wire) -> Option<Encryption> {
     Some(Encryption { version: version.as_str()?.replace('_', "."), cipher, bits, names })
 }
 
-/// The common name in a client's certificate, as far as there is one that can be a role's name.
+/// Returns the common name of a client certificate, if it has one that can be a role name.
 #[must_use]
 pub fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {
     let certificate = Certificate::from_der(certificate).ok()?;
     let name = certificate.tbs_certificate().subject().common_name().ok()??;
-    // A zero would end the name early for others who read it.
+    // Reject NUL bytes, at which other software would truncate the name.
     Some(name.value().into_owned()).filter(|name| !name.contains('\0'))
 }
 
@@ -175,7 +177,7 @@ mod tests {
 
     use super::*;
 
-    /// A folder with a certificate for `localhost` and its key.
+    /// Creates a directory with a certificate for `localhost` and its key.
     fn made(algorithm: &'static rcgen::SignatureAlgorithm) -> (tempfile::TempDir, Files, Vec<u8>) {
         let dir = tempfile::tempdir().expect("a folder");
         let key = KeyPair::generate_for(algorithm).expect("a key");
@@ -206,7 +208,7 @@ mod tests {
         assert_eq!(files.load().expect("good files").binding, None);
     }
 
-    /// A client that would rather have longer keys, as OpenSSL's would.
+    /// The client prefers longer keys, as OpenSSL clients do.
     #[tokio::test]
     async fn the_cheapest_cipher_is_taken() {
         use rustls::crypto::aws_lc_rs::cipher_suite::{TLS13_AES_128_GCM_SHA256, TLS13_AES_256_GCM_SHA384};

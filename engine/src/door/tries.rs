@@ -1,6 +1,6 @@
-//! How often a password may be guessed: after a few failures the next wrong ones of the same address for the same user are answered
-//! later and later, one behind the other, and beyond a few that wait none is looked at. So hanging up early gains nothing. Other users
-//! and other addresses do not feel it, and the right password is let in at once.
+//! Throttles password guessing per client address and user. After a few failures, further failures are answered one at a time with
+//! growing delays. If too many are queued, new attempts are rejected without a password check, so disconnecting early does not
+//! help an attacker. Other users and addresses are unaffected, and a correct password is accepted without delay.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -8,38 +8,38 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
 use std::time::Duration;
 
-/// Failures without a consequence: people mistype.
+/// The number of failures that cause no delay, to allow for typos.
 const FREE: u32 = 3;
-/// The first wait; each failure doubles it.
+/// The first delay. Each further failure doubles it.
 const FIRST: Duration = Duration::from_millis(250);
-/// The longest one. A failure is forgotten after as long, one behind the other: so guessing at many connections at once, and then
-/// waiting, gains nothing.
+/// The maximum delay. Failures also expire one at a time at this interval, so guessing on many connections at once and then
+/// waiting gains nothing.
 const LONGEST: Duration = Duration::from_secs(8);
-/// A try that would have to wait longer than this, because others wait, is refused at once.
+/// An attempt that would have to queue for longer than this is rejected immediately.
 const QUEUE: Duration = Duration::from_secs(16);
-/// All is forgotten after a day.
+/// The time after which all failures have expired.
 const MEMORY: Duration = Duration::from_secs(24 * 3600);
-/// Pairs of address and user that are remembered; the oldest go first.
+/// The maximum number of tracked (address, user) pairs. The oldest are evicted first.
 const MOST: usize = 10_000;
 
-/// Who tries: a host, for IPv6 its network, and the user that it names.
+/// The throttling key: the client's address (its /64 network for IPv6) and the user name.
 type Who = (IpAddr, String);
 
-/// See the module. Time comes in as an argument, counted from any moment on.
+/// The recent login failures by address and user. Callers pass the current time, measured from any fixed origin.
 #[derive(Debug, Default)]
 pub(super) struct Tries(BTreeMap<Who, Failures>);
 
 #[derive(Debug, Clone, Copy)]
 struct Failures {
-    /// When the last of them is forgotten.
+    /// When the last failure expires.
     forgotten_at: Duration,
-    /// When the next one that fails may be answered.
+    /// The earliest time at which the next failure may be answered.
     free_at: Duration,
 }
 
 impl Tries {
-    /// How long a try of `user` from `address` has to wait for its answer if it fails; `None` when too many wait already, and it
-    /// must not be looked at.
+    /// Returns how long to delay the response if this attempt fails. Returns `None` if too many attempts are queued, in which case
+    /// the password must not be checked.
     pub(super) fn wait(&mut self, address: IpAddr, user: &str, now: Duration) -> Option<Duration> {
         let Some(failures) = self.0.get_mut(&who(address, user)) else { return Some(Duration::ZERO) };
         let Some(pause) = failures.pause(now) else { return Some(Duration::ZERO) };
@@ -52,7 +52,7 @@ impl Tries {
         Some(wait)
     }
 
-    /// A try failed.
+    /// Records a failed attempt.
     pub(super) fn failed(&mut self, address: IpAddr, user: &str, now: Duration) {
         let who = who(address, user);
         if self.0.len() >= MOST && !self.0.contains_key(&who) {
@@ -65,12 +65,12 @@ impl Tries {
         }
     }
 
-    /// A try succeeded.
+    /// Clears the failures after a successful login.
     pub(super) fn succeeded(&mut self, address: IpAddr, user: &str) {
         self.0.remove(&who(address, user));
     }
 
-    /// Makes room: what is forgotten goes, and if that is nothing, the half that would be first.
+    /// Evicts expired entries. If there are none, evicts the half that would expire first.
     fn forget(&mut self, now: Duration) {
         self.0.retain(|_, failures| failures.forgotten_at > now);
         if self.0.len() >= MOST {
@@ -83,7 +83,7 @@ impl Tries {
 }
 
 impl Failures {
-    /// What has to lie between two tries; nothing while there are few failures.
+    /// Returns the required interval between attempts, or `None` while there are only a few failures.
     fn pause(&self, now: Duration) -> Option<Duration> {
         let left = self.forgotten_at.saturating_sub(now).as_millis();
         let count = u32::try_from(left.div_ceil(LONGEST.as_millis())).unwrap_or(u32::MAX);
@@ -95,7 +95,7 @@ impl Failures {
 fn who(address: IpAddr, user: &str) -> Who {
     let host = match address {
         IpAddr::V4(_) => address,
-        // One customer has at least so many addresses.
+        // One customer usually controls at least a /64.
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() & !u128::from(u64::MAX)).into(),
     };
     (host, user.to_owned())

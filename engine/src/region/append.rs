@@ -1,4 +1,4 @@
-//! Appends another volume's log to this one, under the same LSNs.
+//! Appends another volume's log to this volume, preserving the LSNs.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -10,16 +10,16 @@ use sextant_volume::{LogStore, Volume, VolumeError};
 
 use super::Stop;
 
-/// Log on its way to storage at most, in bytes.
+/// The maximum log in flight to storage, in bytes.
 const UNDER_WAY: usize = 16 * 1024 * 1024;
 
-/// See the module.
+/// The appender for the other region's log. It limits the log in flight.
 pub(super) struct Append {
     volume: Arc<Volume>,
     mtr: Mtr,
-    /// The last page whose protection group is known to be there.
+    /// The highest page whose protection group is known to exist.
     ensured: Option<PageId>,
-    /// What is on its way: the last record, and its bytes.
+    /// The last LSN and the size of each mini-transaction in flight.
     under_way: VecDeque<(Lsn, usize)>,
     bytes: usize,
 }
@@ -30,7 +30,7 @@ impl Append {
         Append { volume, mtr, ensured: None, under_way: VecDeque::new(), bytes: 0 }
     }
 
-    /// A page as it is, as the first record of its log.
+    /// Appends a full image as the page's first log record.
     pub(super) async fn page(&mut self, page: PageId, image: &Page) -> Result<(), Stop> {
         let body = &image.0[PAGE_HEADER..];
         let used = body.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
@@ -41,7 +41,7 @@ impl Append {
         self.append().await
     }
 
-    /// Log in order, whole mini-transactions.
+    /// Appends log records, which must be in order and form whole mini-transactions.
     pub(super) async fn log(&mut self, log: &[Located]) -> Result<(), Stop> {
         self.mtr.clear();
         for located in log {
@@ -87,7 +87,7 @@ impl Append {
         Ok(())
     }
 
-    /// Resolves when everything appended is durable.
+    /// Waits until everything appended is durable.
     pub(super) async fn settle(&mut self) -> Result<(), VolumeError> {
         self.volume.settled(self.volume.last()).await?;
         self.under_way.clear();

@@ -1,4 +1,5 @@
-//! Pages, then archived log, then log as it is written, until the volume is promoted.
+//! The main loop of cross-region replication: copies the pages, catches up from the archive, then streams the log until the volume
+//! is promoted.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -21,15 +22,15 @@ use crate::config::EngineConfig;
 use crate::front::Probe;
 use crate::replica::{Link, Source, now_micros};
 
-/// Before something is tried again.
+/// The delay before a retry.
 const PAUSE: Duration = Duration::from_millis(100);
-/// Between two looks at what operators want of the volume.
+/// The interval between checks for a promotion or a changed upstream.
 const LOOK: Duration = Duration::from_millis(250);
-/// How often progress is told.
+/// The interval between progress reports.
 const REPORT: Duration = Duration::from_millis(10);
-/// Between two moves of the point up to which storage may forget versions.
+/// The interval between advances of the read floor, below which storage may discard page versions.
 const FLOOR: Duration = Duration::from_millis(250);
-/// How long the other region may be silent before its archive is asked for what it has beyond.
+/// How long the other region may be unreachable before its archive is checked for newer log.
 const SILENT: Duration = Duration::from_secs(5);
 
 struct Life<'a> {
@@ -41,13 +42,13 @@ struct Life<'a> {
     upstream: Upstream,
     /// The metadata group of the other region.
     other: MetaClient,
-    /// Where its writer serves HTTP.
+    /// The HTTP address of the other region's writer.
     writer: Arc<Mutex<String>>,
     source: Arc<Source>,
     shown: RegionShown,
 }
 
-/// Takes log as long as the volume follows; says what is to be done with it then.
+/// Replicates the log for as long as the volume follows another region, then returns what to do with the volume.
 pub(super) async fn run(
     config: &EngineConfig,
     meta: &MetaClient,
@@ -60,7 +61,7 @@ pub(super) async fn run(
     };
     let (id, epoch) = (feed.identity().1, opened.epoch);
     tracing::info!(volume = config.volume, follows = upstream.name, cluster = %upstream.cluster, "the volume follows one in another region");
-    // As old as can be, for all that is known.
+    // The last catalog change is unknown, so report it as the current end of the log.
     let end = volume.vdl();
     volume.relay(Durable { vdl: end, catalog: end, at: now_micros() });
     let (writer, shown) = (Arc::default(), RegionShown::new(&upstream));
@@ -77,7 +78,7 @@ pub(super) async fn run(
     match stop {
         Stop::Ends => life.leave().await,
         Stop::Reach(reach) => {
-            tracing::info!(%reach, "the other region's log leaps: the volume is opened again, to have room for it");
+            tracing::info!(%reach, "the other region's log is beyond the LSN allocation limit; reopening the volume to raise it");
             Ok(Next::Open { reach })
         }
         Stop::Changed => Ok(Next::Open { reach: Lsn::ZERO }),
@@ -86,7 +87,7 @@ pub(super) async fn run(
 }
 
 impl Life<'_> {
-    /// Ends when the volume is to follow no longer.
+    /// Returns when the volume is to be promoted or its upstream has changed.
     async fn watch(&self) -> Stop {
         loop {
             sleep(LOOK).await;
@@ -108,7 +109,7 @@ impl Life<'_> {
         }
     }
 
-    /// Puts on record where this volume's own log begins. Nothing is appended any more.
+    /// Records in the metadata group where this volume's own log begins. No more upstream log is appended.
     async fn leave(&self) -> Result<Next, VolumeError> {
         let lsn = self.volume.last();
         self.volume.settled(lsn).await?;
@@ -120,7 +121,7 @@ impl Life<'_> {
                     return Ok(Next::Open { reach: Lsn::ZERO });
                 }
                 Err(MetaError::Fenced { current }) => return Err(self.fenced(current)),
-                Err(error) => tracing::warn!(%error, "the promotion cannot be put on record now; trying on"),
+                Err(error) => tracing::warn!(%error, "could not record the promotion; retrying"),
             }
             sleep(PAUSE).await;
         }
@@ -130,7 +131,7 @@ impl Life<'_> {
         VolumeError::Fenced { ours: self.epoch, current }
     }
 
-    /// Lets storage forget what nobody reads, and keeps what is shown up to date. Never ends.
+    /// Periodically advances the storage read floor and updates the status. Never returns.
     async fn tend(&self) -> std::convert::Infallible {
         let mut before = self.volume.vdl();
         loop {
@@ -155,7 +156,7 @@ impl Life<'_> {
         }
         let end = self.volume.vdl();
         self.relay(Durable { vdl: end, catalog: end, at: now_micros() });
-        // From here on this engine's own replica, and others, see what there is.
+        // From here on, this engine's own replica and other replicas can read the volume.
         let _passes_on = probe.pass_on(&self.source);
         if self.upstream.begins.is_none() {
             self.agree(end).await?;
@@ -176,7 +177,7 @@ impl Life<'_> {
                     self.shown.state("catches up from the archive");
                     self.archived(append).await?.err()
                 }
-                // Its archive may have more than this region, which counts if it never comes back.
+                // The other region's archive may have newer log, which matters if that region never returns.
                 Err(why) if heard.elapsed() > SILENT => {
                     heard = Instant::now();
                     drop(self.archived(append).await?);
@@ -191,7 +192,7 @@ impl Life<'_> {
         }
     }
 
-    /// Every page as of the point at which this volume begins. What is there already is passed over.
+    /// Copies every page as of `begins`, the volume's starting point. Skips pages that are already copied.
     async fn copy_pages(&self, begins: Lsn, append: &mut Append) -> Result<(), Stop> {
         while self.volume.last() < begins {
             if begins > self.volume.reach() {
@@ -234,7 +235,8 @@ impl Life<'_> {
         Ok(Ok(()))
     }
 
-    /// A volume that was written here may follow once the other one has all of its log.
+    /// Waits until the other region's volume has all the log written here, after which this formerly writable volume may follow
+    /// it.
     async fn agree(&self, end: Lsn) -> Result<(), Stop> {
         let cluster = loop {
             match self.meta.cluster().await {
@@ -253,7 +255,7 @@ impl Life<'_> {
                 Ok(Some(left)) if left.lsn < end => {
                     self.shown.state("has gone another way");
                     self.shown.problem(Some(format!(
-                        "{} bytes of log were written here behind the point at which the other region was promoted, LSN {}. To follow, \
+                        "{} bytes of log were written here after the point at which the other region was promoted, LSN {}. To follow, \
                          this volume begins anew: `sextant region follow {} --anew ...` keeps what it has under another name",
                         end.since(left.lsn),
                         left.lsn,
@@ -268,7 +270,7 @@ impl Life<'_> {
                         Err(error) => self.shown.problem(Some(error.to_string())),
                     }
                 }
-                // It is not promoted yet, and takes what this one has.
+                // The other volume is not promoted yet and is still receiving this volume's log.
                 Ok(None) => self.shown.problem(None),
                 Err(why) => self.shown.problem(Some(why)),
             }
@@ -311,7 +313,7 @@ impl Life<'_> {
         self.volume.relay(said);
     }
 
-    /// Takes log as it is written until the connection breaks; says why, unless it was closed in order.
+    /// Streams the log until the connection ends. Returns the reason, unless the connection closed cleanly.
     async fn stream(
         &self,
         mut link: Link,
@@ -344,7 +346,7 @@ impl Life<'_> {
                         }
                         if order.last() != said.vdl {
                             let end = order.last();
-                            return Ok(Some(format!("the log between {end} and {} did not come", said.vdl)));
+                            return Ok(Some(format!("the log between {end} and {} was not received", said.vdl)));
                         }
                     }
                     ToReplica::Durable(_)
@@ -360,13 +362,13 @@ impl Life<'_> {
         }
     }
 
-    /// Tells the other region how far this one is, until the connection breaks.
+    /// Reports this region's progress to the other region until the connection breaks.
     async fn report(&self, mut write: WriteHalf) -> String {
         let (mut told, mut at) = (Progress::default(), Instant::now());
         loop {
             let vdl = self.volume.vdl();
             let floor = self.source.needs().horizon(vdl);
-            // Pages are never read there.
+            // This region never reads pages from the other region's storage.
             let (reads, at_there) = (Lsn::MAX, self.shown.reached(vdl));
             let progress = Progress { applied: vdl, visible: vdl, floor, reads, at: at_there };
             if progress != told || at.elapsed() > PAUSE {
@@ -381,7 +383,7 @@ impl Life<'_> {
         }
     }
 
-    /// Takes what the archive has behind this volume's end; says why there is nothing.
+    /// Appends the archived log after this volume's end. The inner error explains why the archive could not be read.
     async fn archived(&self, append: &mut Append) -> Result<Result<(), String>, Stop> {
         let (archive, of) = (self.upstream.archive.clone(), (self.upstream.cluster, self.upstream.volume));
         loop {

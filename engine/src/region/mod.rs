@@ -1,14 +1,15 @@
-//! A volume that follows one in another region: this engine takes that one's log and appends it to its own volume, record by record
-//! and under the same LSNs. Reads are served by the replica that every engine is beside: it follows this engine as it would any writer.
+//! Cross-region replication: this engine receives the log of a volume in another region and appends it to its own volume, record
+//! by record and with the same LSNs. Reads are served by the engine's built-in replica, which follows this engine like any other
+//! writer.
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | `append` | the log of the other region into the volume, no faster than storage takes it |
-//! | `life` | pages, then archived log, then log as it is written; until the volume is promoted |
-//! | `shown` | where it stands, for `/health` and `/metrics` |
+//! | `append` | appends the log, with backpressure from storage |
+//! | `life` | copies pages, then archived log, then streamed log, until promotion |
+//! | `shown` | the status for `/health` and `/metrics` |
 //!
-//! What must hold: only log is taken that is durable in the other region, so that it can never take it back; and whole
-//! mini-transactions, so that the volume is a database at each point at which it can be seen.
+//! Invariants: only log that is durable in the other region is appended, so it can never be rolled back. Only whole
+//! mini-transactions are appended, so the volume is consistent at every visible point.
 
 mod append;
 mod life;
@@ -25,24 +26,24 @@ use crate::front::Probe;
 
 pub(crate) use shown::RegionShown;
 
-/// What is to be done with a volume that was opened.
+/// The next action for an opened volume.
 pub(crate) enum Next {
-    /// It follows no other one: clients write to it.
+    /// Serve the volume as its writer, because it follows no other region.
     Serve,
-    /// It is to be opened again, so that records up to there find room.
+    /// Reopen the volume so that it accepts LSNs up to `reach`.
     Open {
-        /// See [`sextant_volume::OpenOptions::reach`].
+        /// The highest LSN that must fit; see [`sextant_volume::OpenOptions::reach`].
         reach: Lsn,
     },
 }
 
-/// Why a volume takes no more log.
+/// The reason why replication stopped.
 enum Stop {
-    /// Records up to there find no room in this opening.
+    /// This LSN is beyond the allocation limit, so the volume must be reopened.
     Reach(Lsn),
-    /// It is to be promoted.
+    /// The volume is to be promoted.
     Ends,
-    /// What it follows has changed.
+    /// The upstream configuration has changed.
     Changed,
     Volume(VolumeError),
 }
@@ -53,10 +54,10 @@ impl From<VolumeError> for Stop {
     }
 }
 
-/// Follows as long as the volume does.
+/// Replicates from the other region for as long as the volume follows it.
 ///
 /// # Errors
-/// When the volume is lost to this engine.
+/// This engine has lost the volume.
 pub(crate) async fn follow(
     config: &EngineConfig,
     meta: &MetaClient,
@@ -67,7 +68,7 @@ pub(crate) async fn follow(
     tokio::select! {
         biased;
         next = life::run(config, meta, probe, volume, opened) => next,
-        // Another engine of this region is to take the log.
+        // Another engine in this region is taking over the replication.
         () = volume.asked_to_hand_over() => Ok(Next::Open { reach: Lsn::ZERO }),
         error = volume.lost() => Err(error),
     }

@@ -1,4 +1,4 @@
-//! Where a volume stands that follows another region.
+//! The status of cross-region replication.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,39 +12,39 @@ use sextant_volume::follow::Durable;
 use crate::metrics::REGION_LAG;
 use crate::replica::now_micros;
 
-/// As `/health` shows it.
+/// The replication status as shown in `/health`.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct Standing {
-    /// The volume that is followed, and its cluster.
+    /// The name of the upstream volume, and its cluster.
     pub(crate) follows: String,
     pub(crate) cluster: String,
-    /// What is done now.
+    /// The current replication phase.
     pub(crate) state: &'static str,
-    /// Pages copied, while that is done.
+    /// The number of pages copied, during the initial copy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) pages: Option<u64>,
-    /// Everything up to here is durable in this region.
+    /// The LSN up to which the log is durable in this region.
     pub(crate) vdl: u64,
-    /// How old that is.
+    /// The age of `vdl`, in milliseconds.
     pub(crate) lag_ms: Option<i64>,
-    /// Log in bytes that the other region has and this one lacks, by the last word.
+    /// The bytes of log that this region lacks, according to the other region's last report.
     pub(crate) lag_bytes: u64,
-    /// Why it does not go on, and what to do.
+    /// Why replication is stalled, and how to fix it.
     pub(crate) problem: Option<String>,
 }
 
 #[derive(Debug)]
 struct Inner {
     standing: Standing,
-    /// What the other region's writer said that is not durable here yet.
+    /// The durable points reported by the other region's writer that are not yet durable here.
     said: VecDeque<Durable>,
-    /// The last word that is.
+    /// The timestamp of the latest reported point that is durable here.
     reached: i64,
-    /// How far that region was by its last word.
+    /// The other region's last reported VDL.
     end: Lsn,
 }
 
-/// Shared by who follows and who asks.
+/// The replication status, shared between the replication task and `/health`.
 #[derive(Debug, Clone)]
 pub(crate) struct RegionShown(Arc<Mutex<Inner>>);
 
@@ -76,19 +76,19 @@ impl RegionShown {
         self.0.lock().standing.pages = pages;
     }
 
-    /// Says what is wrong; the log is told of each reason once.
+    /// Sets or clears the current problem. Logs only when it changes.
     pub(super) fn problem(&self, problem: Option<String>) {
         let mut inner = self.0.lock();
         if inner.standing.problem != problem {
             match &problem {
-                Some(why) => tracing::warn!(why, "the other region's log is not taken now"),
-                None => tracing::info!("the other region's log is taken again"),
+                Some(why) => tracing::warn!(why, "cross-region replication stalled"),
+                None => tracing::info!("cross-region replication resumed"),
             }
             inner.standing.problem = problem;
         }
     }
 
-    /// The other region's writer has spoken.
+    /// Records a durable point reported by the other region's writer.
     pub(super) fn said(&self, said: Durable) {
         let mut inner = self.0.lock();
         inner.end = inner.end.max(said.vdl);
@@ -96,7 +96,8 @@ impl RegionShown {
         inner.said.push_back(said);
     }
 
-    /// This region has everything up to `vdl`. Says when the other one was there, by its clock in microseconds.
+    /// Records that this region is durable up to `vdl`. Returns when the other region reached that point, in microseconds on its
+    /// clock.
     pub(super) fn reached(&self, vdl: Lsn) -> i64 {
         let mut inner = self.0.lock();
         while let Some(said) = inner.said.pop_front_if(|said| said.vdl <= vdl) {
@@ -110,7 +111,7 @@ impl RegionShown {
         inner.reached
     }
 
-    /// As it is now.
+    /// Returns the current status.
     pub(crate) fn now(&self) -> Standing {
         self.0.lock().standing.clone()
     }

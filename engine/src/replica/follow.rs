@@ -1,6 +1,6 @@
-//! A replica's life: it finds the writer, follows its log, opens the database over its own cache and serves reads. When the
-//! connection breaks it looks for the writer again, which may be another engine by then, and goes on with what it has if that one
-//! lets it; else it begins anew, and its sessions end.
+//! The main loop of a read replica: finds the writer, applies its log, opens the database over the replica's cache and serves
+//! reads. When the connection breaks, the replica reconnects to the current writer and keeps its cache if that writer can continue
+//! the log. Otherwise it ends its sessions and starts with an empty cache.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
@@ -35,31 +35,31 @@ use crate::server::Server;
 use crate::session::End;
 use crate::warmth::{self, Identity, Warmth};
 
-/// Before the writer is looked for again.
+/// The delay before looking for the writer again.
 const PAUSE: Duration = Duration::from_millis(100);
-/// How long a replica that has lost the writer goes on showing what it has, before it begins anew.
+/// How long a replica keeps serving stale reads after losing the writer, before it starts over.
 const ALONE: Duration = Duration::from_secs(60);
-/// Between two looks at whether there is progress to report, and how often it is reported in any case.
+/// The interval between checks for progress to report, and the maximum interval between reports.
 const LOOK: Duration = Duration::from_millis(10);
 const REPORT: Duration = Duration::from_millis(100);
-/// Between two looks at how far behind it is, for /metrics.
+/// The interval between updates of the lag metric.
 const MEASURE: Duration = Duration::from_secs(1);
-/// How long sessions may take to say goodbye.
+/// How long sessions get to send their final error and close.
 const GOODBYE: Duration = Duration::from_secs(2);
 
 /// A replica that runs on a thread of its own until it is stopped.
 pub(crate) struct Replica {
     stop: oneshot::Sender<()>,
-    /// With what it had, if it followed.
+    /// Receives the replay state when the thread ends, if the replica was following a writer.
     stopped: oneshot::Receiver<Option<Replay>>,
-    /// Closed once nobody has the SQL port open.
+    /// A channel that closes once the SQL port has been released.
     port: mpsc::Receiver<()>,
-    /// Nobody uses it.
+    /// Notified when the replica is idle and should pause.
     rests: Arc<Notify>,
 }
 
 impl Replica {
-    /// Starts to look for a writer. What it hears of one goes to `candidacy`.
+    /// Starts the replica thread, which looks for a writer and reports its log position and the writer's liveness to `candidacy`.
     pub(crate) fn start(
         config: &EngineConfig,
         meta: &MetaClient,
@@ -97,14 +97,14 @@ impl Replica {
         Ok(Replica { stop, stopped, port: is_open, rests })
     }
 
-    /// Resolves when nobody uses it, and it is to rest.
+    /// Waits until the replica is idle and should pause.
     pub(crate) async fn is_to_rest(&self) {
         self.rests.notified().await;
     }
 
-    /// Follows no longer: the SQL port is closed and its sessions are told to go. Answers with the log and the cache that it had.
+    /// Stops following, closes the SQL port and ends the sessions. Returns the replica's log and cache.
     pub(crate) async fn stop(mut self) -> Option<Replay> {
-        // An error of either says that it has ended.
+        // A channel error only means that the thread has already ended.
         let _ = self.stop.send(());
         let replay = self.stopped.await.ok().flatten();
         self.port.recv().await;
@@ -116,16 +116,16 @@ struct Life {
     config: EngineConfig,
     meta: MetaClient,
     probe: Probe,
-    /// Where sessions are accepted.
+    /// The runtime that accepts sessions.
     sessions: Handle,
     port: Arc<Port>,
     holds_port: mpsc::Sender<()>,
-    /// Where the writer that it follows serves HTTP.
+    /// The HTTP address of the current writer.
     follows: Arc<Mutex<String>>,
-    /// For how many seconds nobody has been connected to that one; 0 where it does not say.
+    /// The seconds for which the writer has had no clients, or 0 if it does not report this.
     writer_quiet_s: Arc<AtomicU64>,
     candidacy: Candidacy,
-    /// See [`Replica`].
+    /// Notified when the replica is idle and should pause.
     rests: Arc<Notify>,
 }
 
@@ -136,7 +136,8 @@ struct Following {
 }
 
 impl Life {
-    /// `replay` is there while it follows, whenever this is dropped.
+    /// Follows the writer, restarting after each failure. The state is stored in `replay`, so that it survives cancellation of
+    /// this future.
     async fn run(self, replay: &mut Option<Replay>) {
         let mut said = String::new();
         loop {
@@ -151,11 +152,11 @@ impl Life {
         }
     }
 
-    /// The volume, and where another engine that writes it serves HTTP.
+    /// Looks up the volume and the HTTP address of its writer.
     async fn writer(&self) -> Result<(VolumeInfo, String), String> {
         let info = self.meta.volume(&self.config.volume).await.map_err(|error| error.to_string())?;
         match &info.writer {
-            // Who takes the log of another region serves reads as its own replica.
+            // An engine that replicates from another region serves reads as its own replica.
             Some(writer) if writer.instance != self.config.instance || info.region.follows.is_some() => {
                 let http = writer.http.clone();
                 Ok((info, http))
@@ -179,7 +180,7 @@ impl Life {
         Ok((Following { link, write }, welcome, info))
     }
 
-    /// Follows from an empty cache on, until that cannot go on.
+    /// Follows the writer, starting with an empty cache, until the cache can no longer be kept up to date.
     async fn follow(&self, replay: &mut Option<Replay>) -> Result<std::convert::Infallible, String> {
         let cluster = self.meta.cluster().await.map_err(|error| error.to_string())?.cluster;
         let (mut following, welcome, info) = self.connect(cluster, None, Lsn::ZERO).await?;
@@ -199,12 +200,12 @@ impl Life {
             let why = self.take_log(&mut following, replay, &serving, &durable).await?;
             self.writer_quiet_s.store(0, Relaxed);
             self.candidacy.note(replay.newest(), None);
-            tracing::warn!(why, "the writer is lost; reads go on with what there is");
+            tracing::warn!(why, "lost the connection to the writer; reads may be stale until it is restored");
             following = self.find_again((cluster, volume), replay, &serving).await?;
         }
     }
 
-    /// Applies what comes until the connection breaks; says why. An error is one that only an empty cache helps against.
+    /// Applies messages until the connection breaks, and returns the reason. An error means that the cache must be discarded.
     async fn take_log(
         &self,
         following: &mut Following,
@@ -215,7 +216,7 @@ impl Life {
         let mut look = interval(LOOK);
         look.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let (mut told, mut at) = (Progress::default(), Instant::now());
-        // Silence is counted in looks and not by the clock: a replica that was paused itself has missed nothing yet.
+        // Count the writer's silence in timer ticks instead of clock time, so that a suspended replica does not blame the writer.
         let (mut can_commit, mut unheard) = (false, None::<Duration>);
         loop {
             let message = {
@@ -273,7 +274,7 @@ impl Life {
         }
     }
 
-    /// Finds the writer, which may be another one, and goes on with what there is.
+    /// Reconnects to the writer, which may now be another engine, and resumes with the existing cache.
     async fn find_again(
         &self,
         (cluster, volume): (ClusterId, VolumeId),
@@ -285,7 +286,7 @@ impl Life {
             let floor = serving.progress(replay).floor;
             let found = self.connect(cluster, Some(replay.newest()), floor).await;
             match found.and_then(|found| replay.accept(&found.1).map(|()| found)) {
-                // Its log may well go on where this cache ends, and is that of other pages.
+                // The new volume's LSNs might continue where this cache ends, but they describe different pages.
                 Ok((.., info)) if info.id != volume => {
                     return Err("the volume's name has gone to another volume".to_owned());
                 }
@@ -304,11 +305,11 @@ impl Life {
     }
 }
 
-/// What is served over the cache. Ends when dropped.
+/// A handle to the task that serves reads over the cache. Dropping it stops the task.
 struct Serving {
     store: Arc<ReplicaStore>,
     database: Arc<OnceLock<Arc<Database>>>,
-    /// Why it could not be.
+    /// The error, if the task failed to start serving.
     failed: watch::Receiver<Option<String>>,
     end: Option<oneshot::Sender<()>>,
 }
@@ -317,14 +318,14 @@ impl Drop for Serving {
     fn drop(&mut self) {
         self.store.end(VolumeError::Closed);
         if let Some(end) = self.end.take() {
-            // An error says that it has ended.
+            // An error only means that the task has already ended.
             let _ = end.send(());
         }
     }
 }
 
 impl Serving {
-    /// Begins once everything up to `heard.1` is durable.
+    /// Spawns the task, which starts serving once the log is durable up to `heard.1`.
     fn start(
         life: &Life,
         identity: Identity,
@@ -361,7 +362,7 @@ impl Serving {
         self.failed.borrow().clone()
     }
 
-    /// The writer no longer keeps what snapshots below `mark` need.
+    /// Invalidates snapshots below `mark`, whose row versions the writer no longer retains.
     fn make_void(&self, mark: Lsn) {
         if let Some(database) = self.database.get() {
             database.txns.make_void(mark);
@@ -369,7 +370,7 @@ impl Serving {
         }
     }
 
-    /// A statement whose snapshot is void may still use a tree that is gone, until it notices.
+    /// Disables page hints while an invalidated snapshot is in use, because its statement may still access a dropped tree.
     fn watch_hints(&self, database: &Database) {
         let oldest = database.txns.oldest_snapshot();
         database.txns.pool().pause_hints(oldest.is_some_and(|oldest| database.txns.is_void(oldest)));
@@ -385,7 +386,7 @@ impl Serving {
     }
 }
 
-/// Opens the database and serves it.
+/// The task that opens the database and serves reads.
 struct Work {
     config: EngineConfig,
     identity: Identity,
@@ -393,7 +394,7 @@ struct Work {
     store: Arc<ReplicaStore>,
     pool: Arc<BufferPool>,
     database: Arc<OnceLock<Arc<Database>>>,
-    /// See [`Life`] for these.
+    /// This and the next three fields are shared with [`Life`].
     follows: Arc<Mutex<String>>,
     writer_quiet_s: Arc<AtomicU64>,
     rests: Arc<Notify>,
@@ -410,7 +411,7 @@ impl Work {
     ) -> Result<(), String> {
         let open = async {
             let durable = heard.wait_for(|vdl| *vdl >= begins).await;
-            durable.map_err(|_| "the writer was lost before this engine had anything to show".to_owned())?;
+            durable.map_err(|_| "lost the connection to the writer before the replica could serve reads".to_owned())?;
             let at = self.store.applied();
             let opened = Database::follow(Arc::clone(&self.pool), self.config.temp_dir.clone(), at).await;
             let database = opened.map_err(|error| error.to_string())?;
@@ -450,13 +451,13 @@ impl Work {
         drop(port);
         self.port.close();
         self.probe.no_replica();
-        // Said last: whoever waits for the port goes on to say what this engine is then.
+        // Release this last: the task that waits for the port then sets the engine's next status, which must not be overwritten.
         drop(self.holds_port);
         server.end(End::Stop, GOODBYE).await;
         Ok(())
     }
 
-    /// Says when nobody uses this replica. Never ends.
+    /// Notifies `rests` when this replica is idle and should pause. Never returns.
     async fn rest(&self, server: &Server) {
         let after = self.config.pause_after_s.unwrap_or(u64::MAX);
         let is_needed =
@@ -466,20 +467,20 @@ impl Work {
         std::future::pending().await
     }
 
-    /// Reads the catalog whenever the writer has changed it.
+    /// Reloads the catalog whenever the writer changes it.
     async fn follow_catalog(&self, database: &Database) {
         loop {
             self.store.catalog_changed().await;
             let at = self.store.applied();
             if let Err(error) = database.read_catalog(at, || self.store.catalog_read(at)).await {
-                tracing::warn!(%error, "the catalog could not be read; statements see what was before its change");
+                tracing::warn!(%error, "could not reload the catalog; statements still see the previous version");
                 sleep(PAUSE).await;
             }
         }
     }
 }
 
-/// Keeps /metrics up to date about how far this replica is behind. Never ends.
+/// Keeps the replica lag metric up to date. Never returns.
 async fn show_lag(lag_ms: impl Fn() -> i64) {
     loop {
         REPLICA_LAG.set(lag_ms() as f64 / 1000.0);

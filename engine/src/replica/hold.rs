@@ -1,14 +1,14 @@
-//! How long the writer waits for a replica's old snapshots. Pure: time comes in as an argument.
+//! Limits how long the writer retains row versions for a replica's old snapshots. The code is pure: callers pass in the time.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use sextant_redo::Lsn;
 
-/// Between two notes.
+/// The interval between samples of the VDL.
 const EVERY: Duration = Duration::from_secs(5);
 
-/// Where the volume was durable at what time.
+/// A history of the VDL over time, used to expire old replica snapshots.
 #[derive(Debug)]
 pub(super) struct Hold {
     patience: Duration,
@@ -20,7 +20,7 @@ impl Hold {
         Hold { patience, notes: VecDeque::new() }
     }
 
-    /// Takes a note. Snapshots below the answer are older than the writer waits for.
+    /// Records the current VDL. Snapshots below the returned LSN have exceeded the retention time.
     pub(super) fn observe(&mut self, now: Instant, vdl: Lsn) -> Option<Lsn> {
         if self.notes.back().is_none_or(|(at, _)| *at + EVERY <= now) {
             self.notes.push_back((now, vdl));

@@ -11,19 +11,19 @@ use tokio::time::timeout;
 
 use super::PROTOCOL;
 
-/// The writer gives a sign of life every 50 ms.
+/// The timeout for a silent writer, which normally sends a heartbeat every 50 ms.
 const SILENCE: Duration = Duration::from_secs(2);
-/// Longest answer to the first request, in bytes.
+/// The maximum size of the HTTP response header, in bytes.
 const HEAD_MAX: usize = 16 * 1024;
 
-/// See the module.
+/// The receiving side of a replica's connection to the writer.
 pub(crate) struct Link {
     read: ReadHalf,
     buffer: BytesMut,
 }
 
 impl Link {
-    /// Connects to the HTTP port of a writer and introduces this engine.
+    /// Connects to the writer's HTTP port and performs the replication handshake.
     pub(crate) async fn open(
         address: &str,
         token: Option<&str>,
@@ -58,7 +58,7 @@ impl Link {
         }
     }
 
-    /// Reads the HTTP answer.
+    /// Reads the HTTP response and checks that the upgrade was accepted.
     async fn accepted(&mut self) -> Result<(), String> {
         loop {
             if let Some(end) = self.buffer.windows(4).position(|bytes| bytes == b"\r\n\r\n") {
@@ -93,7 +93,7 @@ impl Link {
         }
     }
 
-    /// The next message.
+    /// Reads the next message from the writer.
     pub(crate) async fn next(&mut self) -> Result<ToReplica, String> {
         loop {
             while let Some(frame) = frame::decode(&mut self.buffer).map_err(|error| error.to_string())? {

@@ -1,13 +1,13 @@
-//! Read replicas: engines that follow the writer's log in memory and read pages from the same storage.
+//! Read replicas: engines that apply the writer's log to their cache and read pages from the same storage.
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | `serve` | the writer's side: a connection of its HTTP port on which a replica gets the log |
-//! | `hold` | how long the writer waits for a replica's old snapshots |
-//! | `link` | the replica's end of that connection |
-//! | `replay` | from messages to cached pages |
-//! | `writer` | what a replica knows of the writer, and asks it for a statement |
-//! | `follow` | a replica's life: follows, opens the database, serves reads, follows the next writer |
+//! | `serve` | the writer's side: streams the log over an upgraded HTTP connection |
+//! | `hold` | how long the writer retains versions for a replica's old snapshots |
+//! | `link` | the replica's side of the connection |
+//! | `replay` | applies the writer's messages to cached pages |
+//! | `writer` | asks the writer for its latest commit, for consistent reads |
+//! | `follow` | the replica's main loop, including reconnection after a failover |
 
 mod follow;
 mod hold;
@@ -22,10 +22,10 @@ pub(crate) use replay::Replay;
 pub(crate) use serve::{Source, route};
 pub(crate) use writer::route as newest_route;
 
-/// What a client asks the HTTP port to be from then on.
+/// The protocol name in the HTTP `Upgrade` header.
 const PROTOCOL: &str = "sextant-follow";
 
-/// Microseconds of this machine's clock, from which the distance between writer and replica is told.
+/// Returns the Unix time in microseconds, which is used to measure replica lag.
 pub(crate) fn now_micros() -> i64 {
     let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     i64::try_from(since.as_micros()).unwrap_or(i64::MAX)

@@ -1,4 +1,4 @@
-//! From the writer's messages to cached pages. Synchronous; runs on the replica's own thread.
+//! Applies the writer's messages to cached pages. It runs synchronously on the replica's own thread.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -8,10 +8,10 @@ use sextant_redo::{Lsn, VolumeId};
 use sextant_volume::follow::{Durable, Order, ReplicaStore, ToReplica, Welcome};
 use sextant_volume::{LogStore, VolumeError};
 
-/// How long a promotion waits for the replica's sessions to let go of its cache.
+/// How long a promotion waits for the replica's sessions to release the cache.
 const LET_GO: Duration = Duration::from_millis(250);
 
-/// See the module.
+/// A replica's replay state: its page cache and the log received from the writer.
 pub(crate) struct Replay {
     volume: VolumeId,
     order: Order,
@@ -32,17 +32,17 @@ impl Replay {
         Replay { volume, order: Order::new(welcome.begins), pool, store, welcome, heard }
     }
 
-    /// All log up to here has come.
+    /// Returns the LSN up to which all log has been received.
     pub(super) fn newest(&self) -> Lsn {
         self.order.newest()
     }
 
-    /// The last word on what is durable.
+    /// Returns the writer's last reported durable point.
     pub(super) fn heard(&self) -> Durable {
         self.heard
     }
 
-    /// An error when another engine has written the volume since this one did: it does not know yet that it was replaced.
+    /// Rejects a writer with an older epoch, which has been replaced but does not know it yet.
     pub(super) fn accept(&self, welcome: &Welcome) -> Result<(), String> {
         match welcome.epoch < self.welcome.epoch {
             true => Err("an engine that was replaced answers as the writer".to_owned()),
@@ -50,7 +50,7 @@ impl Replay {
         }
     }
 
-    /// Another connection, perhaps to another writer, which lets this replica go on.
+    /// Resumes replay on a new connection, possibly to a new writer.
     pub(super) fn go_on(&mut self, welcome: Welcome) {
         if welcome.epoch != self.welcome.epoch {
             self.order.cut(welcome.begins);
@@ -59,7 +59,7 @@ impl Replay {
         self.welcome = welcome;
     }
 
-    /// Takes a message of the writer. After an error only an empty cache helps.
+    /// Applies a message from the writer. After an error, the cache must be discarded.
     pub(super) fn take(&mut self, message: ToReplica) -> Result<(), StorageError> {
         match message {
             ToReplica::Batch(batch) => {
@@ -72,16 +72,17 @@ impl Replay {
                 self.heard = durable;
                 self.store.caught_up(durable);
             }
-            // The first word alone, and what the caller handles.
+            // `Welcome` is only the first message, and the caller handles the others.
             ToReplica::Welcome(_) | ToReplica::Void(_) | ToReplica::Writer(_) => {}
         }
         Ok(())
     }
 
-    /// This engine is to write the volume, which it has opened as `store` with everything up to `vdl`: the cache, with all log up to
-    /// there and none above. An error says why it cannot be kept.
+    /// Converts the replica's cache for use by this engine as the writer of `store`, which was opened at `vdl`. The returned cache
+    /// reflects all log up to `vdl` and none after it. An error explains why the cache cannot be reused.
     ///
-    /// That the last record applied is the one at `vdl` proves it: no two records have one LSN, and each names the one before it.
+    /// It is enough to check that the last applied record is at `vdl`, because LSNs are unique and each record links to its
+    /// predecessor.
     pub(crate) async fn take_over(
         self,
         store: Arc<dyn LogStore>,
@@ -119,7 +120,7 @@ mod tests {
 
     use super::*;
 
-    /// A replica that has the first `batches` of the log behind `begins`, and one page of it in its cache.
+    /// Creates a replica that has received the first `batches` of the log after `begins` and has one page cached.
     async fn replica(memory: &Arc<MemoryStore>, begins: Lsn, page: PageId, batches: usize) -> Replay {
         let store = ReplicaStore::new(memory.clone(), begins, vec![begins]);
         let pool = BufferPool::new(Arc::clone(&store) as Arc<dyn LogStore>, 1 << 20).unwrap();

@@ -1,6 +1,6 @@
-//! The writer's side. A replica asks the HTTP port for [`PROTOCOL`] and gets the log on that connection from then on: no port,
-//! setting or address of its own. Whoever gets the log sees users' data, so it takes what `/activity` takes: this host, the token, or a
-//! certificate of the cluster, which alone will do where processes must have one.
+//! The writer's side of replication. A replica upgrades an HTTP connection to [`PROTOCOL`] and then receives the log on it, so
+//! replication needs no port or setting of its own. The log contains user data, so access is checked as for `/activity`: a local
+//! connection, the token, or a cluster certificate. If the cluster requires certificates, only a certificate is accepted.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -36,62 +36,62 @@ use super::{PROTOCOL, now_micros};
 use crate::front::Probe;
 use crate::session::codes;
 
-/// A replica that says nothing for so long is gone.
+/// The timeout after which a silent replica is disconnected.
 const SILENCE: Duration = Duration::from_secs(10);
-/// Sign of life when nothing happens.
+/// The heartbeat interval on an idle connection.
 const ALIVE: Duration = Duration::from_millis(50);
-/// How long the writer keeps what a replica's old snapshots need.
+/// How long the writer retains row versions for a replica's old snapshots.
 const HOLD: Duration = Duration::from_secs(300);
 
-/// A replica as the writer knows it.
+/// The writer's view of one replica.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct Known {
-    /// Its name.
+    /// The replica's instance name.
     pub(crate) instance: String,
-    /// Where it comes from.
+    /// The replica's address.
     pub(crate) peer: SocketAddr,
-    /// Log in bytes that it has not applied.
+    /// The bytes of log that the replica has not applied.
     pub(crate) lag_bytes: u64,
-    /// From when the writer said that something is durable until it was seen there and that was heard here.
+    /// The time from the writer's announcement of a durable point until the replica's report that it is visible.
     pub(crate) lag_ms: f64,
-    /// What new snapshots see there.
+    /// The LSN that new snapshots on the replica see.
     pub(crate) visible: u64,
-    /// The lowest LSN of a snapshot in use there.
+    /// The LSN of the oldest snapshot in use on the replica.
     pub(crate) floor: u64,
-    /// It keeps the log in another region.
+    /// Whether the follower stores the log in another region.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) region: bool,
-    /// Log that it has applied.
+    /// The LSN up to which the replica has applied the log.
     #[serde(skip)]
     applied: Lsn,
-    /// Since when it follows.
+    /// When the replica connected.
     #[serde(skip)]
     since: Instant,
 }
 
-/// What an engine that writes has for replicas.
+/// The writer's replication state: the log feed and the connected replicas.
 pub(crate) struct Source {
     feed: Arc<Feed>,
     followers: Arc<Followers>,
     newest: Newest,
     meta: MetaClient,
     replicas: Mutex<BTreeMap<u64, Known>>,
-    /// What snapshots below need is about to be reclaimed by an engine in another region, whose log this one passes on.
+    /// The LSN below which snapshots are invalid, because the upstream region's writer is about to reclaim their row versions.
     void: AtomicU64,
-    /// What this engine takes of its machine.
+    /// This engine's size and idle time, as reported to replicas.
     state: Mutex<WriterState>,
 }
 
-/// Who knows what is committed.
+/// The authority for the latest committed LSN.
 enum Newest {
-    /// This engine.
+    /// This engine's own transaction system.
     Here(Arc<TransactionSystem>),
-    /// The one in another region that serves HTTP there.
+    /// The writer in another region, at this HTTP address.
     At(Arc<Mutex<String>>),
 }
 
 impl Source {
-    /// `None` where the volume cannot be followed.
+    /// Creates the writer's log source. Returns `None` if the store does not support replication.
     pub(crate) fn new(
         store: &dyn LogStore,
         txns: &Arc<TransactionSystem>,
@@ -102,7 +102,7 @@ impl Source {
         Some(Source::with(feed, followers, newest, meta))
     }
 
-    /// That of an engine which takes the log of another region. The one that writes there serves HTTP at `writer`.
+    /// Creates the log source of an engine that relays another region's log. `writer` is the HTTP address of that region's writer.
     pub(crate) fn passing_on(
         feed: Arc<Feed>,
         writer: &Arc<Mutex<String>>,
@@ -116,17 +116,17 @@ impl Source {
         Arc::new(Source { feed, followers, newest, meta, replicas, void, state: Mutex::default() })
     }
 
-    /// Tells replicas what this engine takes of its machine.
+    /// Sets the size and idle time that are reported to replicas.
     pub(crate) fn say(&self, state: WriterState) {
         *self.state.lock() = state;
     }
 
-    /// What the replicas need.
+    /// Returns the tracker of the replicas' oldest snapshots and read points.
     pub(crate) fn needs(&self) -> &Followers {
         &self.followers
     }
 
-    /// Snapshots below `mark` cannot be relied on any more. To be said before later log is passed on.
+    /// Invalidates replica snapshots below `mark`. Must be called before later log is relayed.
     pub(crate) fn make_void(&self, mark: Lsn) {
         self.void.fetch_max(mark.0, SeqCst);
     }
@@ -135,7 +135,7 @@ impl Source {
         Lsn(self.void.load(SeqCst))
     }
 
-    /// Those that follow now.
+    /// Returns the connected replicas.
     pub(crate) fn replicas(&self) -> Vec<Known> {
         self.replicas.lock().values().cloned().collect()
     }
@@ -148,12 +148,12 @@ impl std::fmt::Debug for Source {
 }
 
 impl Source {
-    /// Has every process of the cluster know something that this engine is about to write.
+    /// Enables `feature` for the cluster before this engine writes data that needs it. Fails unless every process supports it.
     async fn adopt(&self, feature: Feature, what: &str) -> SqlResult<()> {
         self.meta.adopt(feature).await.map_err(|error| {
             let message = format!("this cluster cannot {what} yet: {error}");
             SqlError::new(codes::NOT_IN_PREREQUISITE_STATE, message)
-                .hint("Have every process run, and in a version that knows how; then try again.")
+                .hint("Make sure that every process is running a version that supports this feature, then try again.")
         })
     }
 }
@@ -183,7 +183,7 @@ impl Replication for Source {
         Box::pin(async {
             match &self.newest {
                 Newest::Here(txns) => {
-                    // Another engine may write by now, and have acknowledged more.
+                    // Another engine may have become the writer and acknowledged later commits.
                     txns.ensure_newest().await?;
                     Ok(self.feed.vdl())
                 }
@@ -191,7 +191,7 @@ impl Replication for Source {
                     let address = writer.lock().clone();
                     let asked = ask_newest(&address).await;
                     asked.map_err(|why| {
-                        let message = format!("the other region does not say what is committed: {why}");
+                        let message = format!("could not get the latest commit position from the other region: {why}");
                         SqlError::new(codes::CONNECTION_FAILURE, message)
                     })
                 }
@@ -212,7 +212,7 @@ impl Replication for Source {
     }
 }
 
-/// The route `/follow`.
+/// Returns the `/follow` route.
 pub(crate) fn route(probe: Probe, access: Access) -> Router {
     Router::new().route("/follow", get(upgrade)).with_state((probe, access))
 }
@@ -237,7 +237,7 @@ async fn upgrade(
     tokio::spawn(async move {
         match upgraded.await {
             Ok(connection) => feed_one(TokioIo::new(connection), peer, source).await,
-            Err(error) => tracing::warn!(%peer, %error, "a replica's connection could not be taken over"),
+            Err(error) => tracing::warn!(%peer, %error, "could not upgrade a replica's HTTP connection"),
         }
     });
     (StatusCode::SWITCHING_PROTOCOLS, [(header::UPGRADE, PROTOCOL), (header::CONNECTION, "upgrade")])
@@ -253,8 +253,8 @@ async fn feed_one(
     let mut buffer = BytesMut::new();
     let follow = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
         Ok(Ok(ToWriter::Follow(follow))) => follow,
-        Ok(Err(why)) => return tracing::warn!(%peer, why, "a replica was not understood"),
-        _ => return tracing::warn!(%peer, "a replica did not say who it is"),
+        Ok(Err(why)) => return tracing::warn!(%peer, why, "invalid handshake from a replica"),
+        _ => return tracing::warn!(%peer, "a replica did not send its handshake"),
     };
     let (welcome, follower) = source.feed.follow(follow.has);
     let ended = match Connection::begin(&source, &follow, welcome, peer) {
@@ -264,12 +264,12 @@ async fn feed_one(
     tracing::info!(replica = follow.instance, %peer, why = ended, "a replica no longer follows");
 }
 
-/// A replica that is served.
+/// The writer's connection to one replica.
 struct Connection<'a> {
     source: &'a Source,
     joined: Joined,
     number: u64,
-    /// See [`Follow::unpacks`].
+    /// Whether the replica accepts packed messages; see [`Follow::unpacks`].
     unpacks: bool,
 }
 
@@ -314,7 +314,7 @@ impl<'a> Connection<'a> {
         Ok((Connection { source, joined, number, unpacks: follow.unpacks }, Welcome { void, ..welcome }))
     }
 
-    /// Runs until something ends it; says what.
+    /// Serves the replica until the connection ends, and returns the reason.
     async fn run(
         &self,
         (mut read, mut buffer): (impl AsyncRead + Unpin, BytesMut),
@@ -364,7 +364,7 @@ impl<'a> Connection<'a> {
                 ToReplica::Writer(state).encode(&mut out);
             }
             if voids.has_changed().unwrap_or(false) {
-                // Said before the writer stops waiting: what it reclaims then comes in later log.
+                // Send the invalidation before releasing the versions, so that it precedes the log that reclaims them.
                 let mark = *voids.borrow_and_update();
                 ToReplica::Void(mark).encode(&mut out);
                 self.joined.report(mark, Lsn::ZERO);
@@ -373,7 +373,7 @@ impl<'a> Connection<'a> {
                 Ok(news) => news,
                 Err(behind) => return behind.to_string(),
             };
-            // Behind `take`: what it gave may be what makes them void.
+            // Check after `take`, because the log that it returned may be what invalidates the snapshots.
             if self.source.void() > void {
                 void = self.source.void();
                 ToReplica::Void(void).encode(&mut out);
@@ -409,7 +409,7 @@ impl Source {
     }
 }
 
-/// The next message of a replica.
+/// Reads the next message from a replica.
 async fn next(read: &mut (impl AsyncRead + Unpin), buffer: &mut BytesMut) -> Result<ToWriter, String> {
     loop {
         while let Some(frame) = frame::decode(buffer).map_err(|error| error.to_string())? {

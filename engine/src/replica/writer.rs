@@ -1,5 +1,5 @@
-//! What a replica knows of the engine that it follows. A statement that is to see everything that was acknowledged before it came asks
-//! that engine how far that is, by the route `/newest` of its HTTP port; those that wait at once share the question.
+//! A replica's view of its writer. A statement that must see every previously acknowledged commit asks the writer for the latest
+//! LSN through the `/newest` HTTP route. Concurrent statements share one request.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -20,19 +20,19 @@ use sextant_volume::{BoxFuture, LogStore};
 use crate::front::Probe;
 use crate::session::codes;
 
-/// How long the writer may take to answer, and the pause before it is looked for again.
+/// The timeout for the writer's response, and the delay before a retry.
 const PATIENCE: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(20);
-/// So often it is asked before a statement is told that it does not answer: another one may take its place meanwhile.
+/// The number of attempts before the statement fails. Retrying leaves time for a failover.
 const TRIES: u32 = 50;
 
-/// See the module.
+/// The writer that this replica follows.
 #[derive(Debug)]
 pub(super) struct Writer {
-    /// Where it serves HTTP.
+    /// The writer's HTTP address.
     address: Arc<Mutex<String>>,
     store: Store,
-    /// The last answer, and when it was asked for.
+    /// The time of the last request, and its result.
     answer: tokio::sync::Mutex<Option<(Instant, Lsn)>>,
 }
 
@@ -67,19 +67,19 @@ impl Writer {
             }
             tokio::time::sleep(PAUSE).await;
         }
-        let message = format!("the engine that writes does not say what is committed: {why}");
+        let message = format!("could not get the latest commit position from the writer: {why}");
         Err(SqlError::new(codes::CONNECTION_FAILURE, message)
             .hint("Try again, or read with another sextant.read_consistency."))
     }
 }
 
-/// Asks the engine that serves HTTP at `address` how far everything is that was acknowledged.
+/// Asks the engine at the HTTP `address` for the LSN that covers all acknowledged commits.
 pub(super) async fn ask_newest(address: &str) -> Result<Lsn, String> {
     let said = http_get::json(address, "/newest", PATIENCE).await?;
     said["newest"]
         .as_u64()
         .map(Lsn)
-        .ok_or_else(|| said["error"].as_str().unwrap_or("its build does not know the question").to_owned())
+        .ok_or_else(|| said["error"].as_str().unwrap_or("its version does not support this request").to_owned())
 }
 
 impl Replication for Writer {
@@ -102,7 +102,7 @@ impl Replication for Writer {
     }
 
     fn adopt_databases(&self) -> BoxFuture<'_, SqlResult<()>> {
-        // It writes nothing.
+        // A replica writes nothing, so there is no feature to enable.
         Box::pin(async { Ok(()) })
     }
 
@@ -115,7 +115,7 @@ impl Replication for Writer {
     }
 }
 
-/// The writer's side.
+/// Returns the `/newest` route, which the writer serves.
 pub(crate) fn route(probe: Probe) -> Router {
     Router::new().route("/newest", get(newest)).with_state(probe)
 }

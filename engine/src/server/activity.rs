@@ -1,4 +1,4 @@
-//! What a session does now, for `/activity`, `/health` and `/metrics`. Words and states are those of PostgreSQL's
+//! Tracks each session's current activity for `/activity`, `/health` and `/metrics`. Names and states follow PostgreSQL's
 //! pg_stat_activity.
 
 use std::net::SocketAddr;
@@ -10,14 +10,14 @@ use serde::Serialize;
 use sextant_sql::Encryption;
 use sextant_tables::txn::Owner;
 
-/// Characters of a statement that are shown.
+/// The maximum number of characters shown of a statement.
 const QUERY_CHARS_MAX: usize = 1024;
 
-/// Shared between the session, which says what it does, and its place in the registry.
+/// A session's current activity. The session updates it and the registry reads it.
 #[derive(Debug)]
 pub struct Activity {
     now: Mutex<Now>,
-    /// What the session is in the lock table.
+    /// The session's identity in the lock table.
     owner: OnceLock<Owner>,
 }
 
@@ -26,32 +26,32 @@ struct Now {
     /// When the session began.
     began: Instant,
     state: State,
-    /// Since when.
+    /// When the current state was entered.
     since: Instant,
-    /// When its transaction block began.
+    /// When the current transaction block began.
     block_since: Option<Instant>,
-    /// Locks that an idle transaction holds.
+    /// The number of locks held while idle in a transaction.
     locks: usize,
-    /// The statement that runs, or the last one.
+    /// The running statement, or the most recent one.
     query: Option<Arc<str>>,
 }
 
 /// PostgreSQL's states of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub enum State {
-    /// A statement runs.
+    /// A statement is running.
     #[serde(rename = "active")]
     Active,
-    /// It waits for its client.
+    /// The session is waiting for its client.
     #[serde(rename = "idle")]
     Idle,
-    /// The same, with an open transaction.
+    /// The session is waiting for its client inside a transaction block.
     #[serde(rename = "idle in transaction")]
     IdleInTransaction,
 }
 
 impl State {
-    /// PostgreSQL's word.
+    /// Returns the state's name in pg_stat_activity.
     #[must_use]
     pub fn word(self) -> &'static str {
         match self {
@@ -62,34 +62,34 @@ impl State {
     }
 }
 
-/// A session, as it is shown.
+/// A snapshot of one session, like a row of pg_stat_activity.
 #[derive(Debug, Clone, Serialize)]
 pub struct Shown {
-    /// What BackendKeyData calls the process.
+    /// The process ID sent in BackendKeyData.
     pub pid: i32,
-    /// Who.
+    /// The user name.
     pub user: String,
-    /// In which database.
+    /// The database name.
     pub database: String,
-    /// `application_name` as the client gave it at the start.
+    /// The `application_name` from the startup packet.
     pub application: String,
-    /// Where the client is.
+    /// The client's address.
     pub client: Option<SocketAddr>,
-    /// For how long it has been connected, in seconds.
+    /// The age of the connection, in seconds.
     pub connected_s: f64,
-    /// What it does.
+    /// The session's current state.
     pub state: State,
-    /// For how long, in seconds.
+    /// The time spent in the current state, in seconds.
     pub state_s: f64,
-    /// How long its transaction block or its statement outside of one has been open, in seconds; null when neither is.
+    /// The age in seconds of the transaction block, or of the statement outside a block. Null if neither is open.
     pub transaction_s: Option<f64>,
-    /// Locks that an idle transaction holds.
+    /// The number of locks held while idle in a transaction.
     pub locks: usize,
-    /// The statement that runs, or the last one.
+    /// The running statement, or the most recent one.
     pub query: Option<String>,
 }
 
-/// Who a session belongs to.
+/// The client details of a session.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Client {
     pub(super) user: String,
@@ -108,31 +108,32 @@ impl Default for Activity {
 }
 
 impl Activity {
-    /// Says what the session is in the lock table.
+    /// Sets the session's identity in the lock table.
     pub fn belongs_to(&self, owner: Owner) {
-        // There is one session for each.
+        // The owner is set only once, because an `Activity` belongs to one session.
         let _ = self.owner.set(owner);
     }
 
-    /// What it is there.
+    /// Returns the session's identity in the lock table.
     pub(super) fn owner(&self) -> Option<Owner> {
         self.owner.get().copied()
     }
 
-    /// A statement runs.
+    /// Marks the session as running `query`.
     pub fn runs(&self, query: &Arc<str>) {
         let mut now = self.now.lock();
         now.query = Some(Arc::clone(query));
         (now.state, now.since) = (State::Active, Instant::now());
     }
 
-    /// The statement that runs, or the last one.
+    /// Returns the running statement, or the most recent one.
     #[must_use]
     pub fn query(&self) -> Option<Arc<str>> {
         self.now.lock().query.clone()
     }
 
-    /// The session waits for its client, outside of a transaction block or in one that holds so many locks.
+    /// Marks the session as idle. `locks_in_block` is the number of locks that its transaction block holds, or `None` outside a
+    /// block.
     pub fn waits(&self, locks_in_block: Option<usize>) {
         let mut now = self.now.lock();
         (now.state, now.since) = match locks_in_block {
@@ -143,7 +144,7 @@ impl Activity {
         now.block_since = locks_in_block.and(now.block_since).or(locks_in_block.map(|_| now.since));
     }
 
-    /// As it is at `at`.
+    /// Returns a snapshot of the session, with ages measured at `at`.
     pub(super) fn show(&self, pid: i32, client: &Client, at: Instant) -> Shown {
         let now = self.now.lock();
         let age = |since: Instant| at.saturating_duration_since(since).as_secs_f64();
@@ -163,7 +164,7 @@ impl Activity {
         }
     }
 
-    /// How long it has been idle in a transaction that holds locks, and how long its transaction has been open.
+    /// Returns how long the session has been idle in a transaction that holds locks, and the age of its transaction.
     pub(super) fn ages(&self, at: Instant) -> (Option<Duration>, Option<Duration>) {
         let now = self.now.lock();
         let age = |since: Instant| at.saturating_duration_since(since);

@@ -1,4 +1,4 @@
-//! One connection from accept to close: reads messages, hands them to the session, and waits for the client.
+//! Handles one connection from accept to close: reads messages, passes them to the session, and waits for the client.
 
 use std::net::SocketAddr;
 use std::pin::pin;
@@ -22,22 +22,22 @@ use crate::door::{Admitted, Claim, passing};
 use crate::session::{End, Failure, Flow, Session, codes, report};
 use crate::wire::{Frame, Wire, WireError, backend};
 
-/// Longest message before a client is let in: all that it can make the engine hold.
+/// The maximum message size before authentication, which limits the memory that an unauthenticated client can use.
 const LOGIN_BYTES_MAX: usize = 10_000;
 
-/// Longest time that a refusal may take.
+/// The time limit for sending a refusal.
 const REFUSAL: std::time::Duration = std::time::Duration::from_millis(100);
 
-/// Between whom a connection is.
+/// The endpoints of a connection.
 struct Arrival {
     from: Proxied,
-    /// The engine's end.
+    /// The engine's local address.
     here: Option<SocketAddr>,
-    /// A proxy that is believed passes it on.
+    /// Whether the connection comes through a trusted proxy.
     through_proxy: bool,
 }
 
-/// Serves one client until it goes, or must go.
+/// Serves one client until it disconnects or is terminated.
 pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<Server>) {
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!(%peer, "cannot switch Nagle's algorithm off: {error}");
@@ -71,7 +71,8 @@ pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<S
     metrics::STARTUPS.with_label_values(&[outcome]).inc();
 }
 
-/// Who the client is: the other end, or whom a proxy that is believed speaks for. `None`: the proxy cannot be understood.
+/// Returns the client's address: the peer's own, or the one that a trusted proxy reports. Returns `None` if the PROXY header is
+/// invalid or late.
 async fn whom(stream: &mut TcpStream, peer: SocketAddr, server: &Server) -> Option<Proxied> {
     let itself = Proxied { client: peer, encrypted: false };
     if !server.door.believes(peer.ip()) {
@@ -83,17 +84,17 @@ async fn whom(stream: &mut TcpStream, peer: SocketAddr, server: &Server) -> Opti
             tracing::warn!(%peer, "a proxy's connection was closed: {error}");
             None
         }
-        // The same silence ends others a moment later.
+        // A timeout is not logged: a silent direct client also just times out at startup.
         Err(_) => None,
     }
 }
 
-/// Refuses a client whose session would have no files. No other client is accepted meanwhile, so this takes a moment at most.
+/// Refuses a client because the engine is out of file descriptors. This blocks the accept loop, so it has a short timeout.
 pub(super) async fn refuse(stream: TcpStream, peer: SocketAddr) {
     let message = "the engine may open no more files and connections; raise its limit (ulimit -n)";
     tracing::warn!(%peer, "a client was refused: {message}");
     let told = async {
-        // If the socket were closed with bytes that nobody read, the system would drop the message.
+        // Closing a socket with unread data would reset the connection and discard the error message.
         if stream.readable().await.is_ok() {
             let _ = stream.try_read(&mut [0; 1024]);
         }
@@ -104,7 +105,7 @@ pub(super) async fn refuse(stream: TcpStream, peer: SocketAddr) {
     metrics::STARTUPS.with_label_values(&["refused"]).inc();
 }
 
-/// Has the door find out who the client is; `None` when it is not let in, or went away.
+/// Authenticates the client. Returns `None` if it was rejected or disconnected.
 async fn log_in(
     mut wire: Wire,
     Proxied { client: peer, encrypted }: Proxied,
@@ -198,7 +199,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     }
 }
 
-/// Opens the database that the client wants, unless the session has to end before it can.
+/// Opens the requested database, unless the session is terminated first.
 async fn enter(
     server: &Server,
     parameters: &Parameters,
@@ -237,7 +238,7 @@ fn open(
     if server.door.tls().is_some() {
         session.fix("ssl", "on");
     }
-    // What was set for the role wins over the server's defaults, and the client's wishes over both.
+    // Role settings override the server's defaults, and the client's startup parameters override both.
     session.enter(login)?;
     for (name, value) in &parameters.settings {
         session.start_with(name, value)?;
@@ -245,7 +246,7 @@ fn open(
     Ok(session)
 }
 
-/// Messages in, answers out, until the client says goodbye.
+/// Runs the message loop until the client terminates.
 async fn converse(
     session: &mut Session,
     database: &Entered,
@@ -266,7 +267,7 @@ async fn converse(
                 None => return Ok(()),
             },
         };
-        // A session that was told to end runs nothing more, however early its client's message came.
+        // A session that must end runs nothing more, even if the message arrived earlier.
         if let Some(end) = ticket.interrupt.ended_between(session.is_amid())
             && !session.is_bare_sync(&frame)
         {
@@ -278,15 +279,15 @@ async fn converse(
     }
 }
 
-/// What a session listens for while it waits for its client.
+/// The events that a session waits for while its client is idle.
 struct Heard<'a> {
-    /// Its end between two transactions, and amid one.
+    /// The termination signals outside and inside a transaction, in that order.
     ends: [Seldom<'a, End>; 2],
     dropped: Seldom<'a, ()>,
     news: Seldom<'a, ()>,
 }
 
-/// Waits for the client, while listening for the engine's end and for the idle limit.
+/// Waits for the next client message, while watching for engine shutdown and the idle timeout.
 async fn wait(
     session: &mut Session,
     wire: &mut Wire,
@@ -297,7 +298,7 @@ async fn wait(
     let (idle, ended) = (session.idle_limit(), &mut heard.ends[usize::from(session.is_amid())]);
     loop {
         {
-            // Pinned where they are made: `select!` would move them, twice for each message.
+            // Pin the futures in place, because `select!` would move them twice for each message.
             let (frame, expired) = (pin!(wire.next()), pin!(expire(idle)));
             tokio::select! {
                 biased;
@@ -333,7 +334,7 @@ fn count(wire: &mut Wire) {
     metrics::BYTES_OUT.inc_by(sent);
 }
 
-/// The last words to a client, and one line in the log.
+/// Sends the final FATAL error to the client and logs it.
 async fn end(mut wire: Wire, peer: SocketAddr, failure: Failure) {
     let error = match failure {
         Failure::Sql(error) | Failure::Fatal(error) => error,
@@ -348,7 +349,7 @@ async fn end(mut wire: Wire, peer: SocketAddr, failure: Failure) {
     }
     tracing::debug!(%peer, sqlstate = error.sqlstate, "connection ends: {}", error.message);
     report::error(&mut wire.out, "FATAL", &error);
-    // A client that does not read must not keep this task.
+    // The timeout keeps a client that does not read from holding this task.
     tokio::time::timeout(std::time::Duration::from_secs(5), wire.close()).await.ok();
 }
 

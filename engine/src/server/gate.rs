@@ -1,9 +1,9 @@
-//! How many session threads work at a time: where an engine is to use fewer processors than there are, and the system does not see to
-//! that. A thread takes a pass before it runs a session and gives it back when it has nothing to do; while others wait it does so
-//! after a turn, too. Passes are given in the order in which they were asked for.
+//! Limits how many session threads run at once, for when the engine has a CPU limit that the operating system does not enforce. A
+//! thread takes a pass before it runs a session. It returns the pass when it is idle, or after a time slice if other threads are
+//! waiting. Passes are granted in FIFO order.
 //!
-//! Sessions stay where they are, so nothing has to move when the number changes. Nobody waits for a pass with a latch in hand: those
-//! are let go before a session's turn ends.
+//! Sessions stay on their threads when the limit changes. No thread waits for a pass while it holds a latch, because latches are
+//! released before a session yields.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -11,19 +11,19 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
 
-/// A thread that others wait for works so long: a turn.
+/// The time slice of a thread while other threads are waiting.
 const TURN: Duration = Duration::from_millis(1);
 
-/// See the module.
+/// A FIFO semaphore that limits the number of running session threads.
 #[derive(Debug, Default)]
 pub(super) struct Gate {
-    /// Not all may work at once.
+    /// Whether a limit is in effect.
     is_closed: AtomicBool,
-    /// Somebody waits.
+    /// Whether a thread is waiting for a pass.
     is_wanted: AtomicBool,
     queue: Mutex<Queue>,
     moved: Condvar,
-    /// Microseconds that threads have waited in all.
+    /// The total time that threads have waited, in microseconds.
     waited: AtomicU64,
 }
 
@@ -31,20 +31,20 @@ pub(super) struct Gate {
 struct Queue {
     allowed: usize,
     working: usize,
-    /// The next number that is drawn, and the next one whose turn it is.
+    /// The next ticket number to hand out. `next` is the ticket to admit next.
     drawn: u64,
     next: u64,
 }
 
 impl Gate {
-    /// Lets so many threads work at a time; `None`: all.
+    /// Sets the number of threads that may run at once. `None` means no limit.
     pub(super) fn allow(&self, threads: Option<usize>) {
         self.queue.lock().allowed = threads.unwrap_or(usize::MAX);
         self.is_closed.store(threads.is_some(), Relaxed);
         self.moved.notify_all();
     }
 
-    /// How long threads have waited in all.
+    /// Returns the total time that threads have waited.
     pub(super) fn waited(&self) -> Duration {
         Duration::from_micros(self.waited.load(Relaxed))
     }
@@ -63,7 +63,7 @@ impl Gate {
         self.is_wanted.store(queue.next != queue.drawn, Relaxed);
         drop(queue);
         self.waited.fetch_add(came.elapsed().as_micros() as u64, Relaxed);
-        // There may be room for the next one, too.
+        // The next waiter may also fit within the limit.
         self.moved.notify_all();
     }
 
@@ -73,11 +73,11 @@ impl Gate {
     }
 }
 
-/// A thread's.
+/// One thread's permit to run.
 #[derive(Debug)]
 pub(super) struct Pass {
     gate: Arc<Gate>,
-    /// Since when the thread has worked with it.
+    /// When the thread acquired the pass.
     since: Mutex<Option<Instant>>,
     is_held: AtomicBool,
 }
@@ -87,7 +87,7 @@ impl Pass {
         Pass { gate: Arc::clone(gate), since: Mutex::new(None), is_held: AtomicBool::new(false) }
     }
 
-    /// The thread is about to run a session. Waits for its turn.
+    /// Acquires the pass before the thread runs a session, blocking if necessary.
     pub(super) fn take(&self) {
         if !self.gate.is_closed.load(Relaxed) {
             return;
@@ -104,7 +104,7 @@ impl Pass {
         self.is_held.store(true, Relaxed);
     }
 
-    /// The thread has nothing to do.
+    /// Releases the pass, if the thread holds it.
     pub(super) fn give_back(&self) {
         if self.is_held.swap(false, Relaxed) {
             self.gate.leave();

@@ -1,4 +1,4 @@
-//! What the front door counts.
+//! Metrics for SQL connections.
 
 use std::sync::LazyLock;
 
@@ -7,13 +7,13 @@ use prometheus::{
     register_int_counter_vec, register_int_gauge,
 };
 
-/// Sessions now.
+/// The number of open sessions.
 pub(super) static CONNECTIONS: LazyLock<IntGauge> = LazyLock::new(|| {
     register_int_gauge!("sextant_sql_connections", "Sessions that are connected now")
         .expect("registered once")
 });
 
-/// Sessions that keep others from what they have locked, and wait for their client.
+/// The number of sessions that are idle in a transaction that holds locks.
 pub(super) static IDLE_WITH_LOCKS: LazyLock<IntGauge> = LazyLock::new(|| {
     register_int_gauge!(
         "sextant_sql_idle_in_transaction",
@@ -22,11 +22,11 @@ pub(super) static IDLE_WITH_LOCKS: LazyLock<IntGauge> = LazyLock::new(|| {
     .expect("registered once")
 });
 
-/// For how long the first of them has.
+/// The longest time that a session has been idle in a transaction that holds locks.
 pub(super) static IDLE_WITH_LOCKS_SECONDS: LazyLock<Gauge> = LazyLock::new(|| {
     register_gauge!(
         "sextant_sql_idle_in_transaction_seconds",
-        "How long the longest of them has been idle; 0 when there is none"
+        "Longest idle time of a session in a transaction that holds locks; 0 when there is none"
     )
     .expect("registered once")
 });
@@ -40,7 +40,7 @@ pub(super) static TRANSACTION_SECONDS: LazyLock<Gauge> = LazyLock::new(|| {
     .expect("registered once")
 });
 
-/// Shows everything that is counted here from the start, on a standby too.
+/// Registers the metrics, so that they are exported from startup, even on a standby.
 pub(crate) fn register() {
     for gauge in [&CONNECTIONS, &IDLE_WITH_LOCKS] {
         LazyLock::force(gauge);
@@ -59,16 +59,16 @@ pub(crate) fn register() {
     }
 }
 
-/// Connections accepted, by how the startup ended.
+/// Accepted connections, by the outcome of their startup.
 pub(super) static STARTUPS: LazyLock<IntCounterVec> = LazyLock::new(|| {
     let opts = Opts::new(
         "sextant_sql_startups_total",
-        "Connections by what became of their startup: session, cancel, refused, garbage, late, gone",
+        "Connections by startup outcome: session, cancel, refused, garbage, late, gone",
     );
     register_int_counter_vec!(opts, &["outcome"]).expect("registered once")
 });
 
-/// Connections closed because what came was not the protocol.
+/// Connections closed because of a protocol violation.
 pub(super) static PROTOCOL_ERRORS: LazyLock<IntCounter> = LazyLock::new(|| {
     register_int_counter!(
         "sextant_sql_protocol_errors_total",
@@ -77,18 +77,16 @@ pub(super) static PROTOCOL_ERRORS: LazyLock<IntCounter> = LazyLock::new(|| {
     .expect("registered once")
 });
 
-/// Bytes received.
 pub(super) static BYTES_IN: LazyLock<IntCounter> = LazyLock::new(|| {
     register_int_counter!("sextant_sql_received_bytes_total", "Bytes received from clients")
         .expect("registered once")
 });
 
-/// Bytes sent.
 pub(super) static BYTES_OUT: LazyLock<IntCounter> = LazyLock::new(|| {
     register_int_counter!("sextant_sql_sent_bytes_total", "Bytes sent to clients").expect("registered once")
 });
 
-/// Times that a session thread polled before sleeping, by what came of it.
+/// The number of times that a session thread polled before sleeping, by outcome.
 pub(super) static POLLS: LazyLock<IntCounterVec> = LazyLock::new(|| {
     let opts = Opts::new(
         "sextant_sql_idle_polls_total",

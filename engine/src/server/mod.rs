@@ -1,7 +1,7 @@
-//! The front door: listens for PostgreSQL clients and gives each a session.
+//! The SQL server: accepts PostgreSQL clients and starts a session for each.
 //!
-//! What must hold: nothing a client sends can panic or take more memory than its message limit; every connection is in
-//! the registry, so that a stop of the engine reaches it; a refused client is told why in its own protocol.
+//! Invariants: no client input can cause a panic or use more memory than the message limit. Every connection is in the registry,
+//! so that a shutdown reaches it. A refused client gets the reason as a protocol error.
 
 pub mod activity;
 mod connection;
@@ -31,26 +31,26 @@ pub(crate) use metrics::register as register_metrics;
 use registry::Registry;
 use threads::Threads;
 
-/// Connections that may be in their startup beyond those in a session: enough for cancel requests on a full server.
+/// The number of connections allowed in startup beyond the session limit, so that cancel requests reach a full server.
 const STARTUPS_EXTRA: usize = 64;
 
-/// Between two looks at what the sessions do, for /metrics.
+/// The interval between updates of the session metrics.
 const MEASURE: Duration = Duration::from_secs(1);
 
-/// What a client may take.
+/// The limits on client connections.
 #[derive(Debug, Clone)]
 pub struct Limits {
-    /// Sessions at a time; one more is refused with 53300.
+    /// The maximum number of sessions. Further clients are refused with 53300.
     pub connections_max: usize,
-    /// Bytes of one message.
+    /// The maximum size of one message, in bytes.
     pub message_bytes_max: usize,
-    /// Sessions that only superusers get, so that one can still look at a full server.
+    /// The number of sessions reserved for superusers, so that a full server can still be inspected.
     pub reserved: usize,
-    /// Time from accept to startup packet, with the TLS handshake.
+    /// The timeout from accept to the startup packet, including the TLS handshake.
     pub startup: Duration,
-    /// Time that a client has then to show that it is who it says.
+    /// The timeout for authentication, after the startup packet.
     pub login: Duration,
-    /// What `log_min_duration_statement` is in a new session.
+    /// The initial `log_min_duration_statement` of a session.
     pub log_min_duration: Option<Duration>,
 }
 
@@ -67,46 +67,46 @@ impl Default for Limits {
     }
 }
 
-/// The front door of a volume's databases.
+/// The SQL server for a volume's databases.
 pub struct Server {
-    /// The one that the engine began with: it knows who there is, and opens the others.
+    /// The database that the engine opened first. It provides the roles and opens the other databases.
     database: Arc<Database>,
     registry: Arc<Registry>,
-    /// Where sessions notify each other.
+    /// The shared state for LISTEN and NOTIFY.
     hub: Arc<Hub>,
-    /// Who may come in.
+    /// The authenticator.
     door: Arc<Door>,
     limits: Limits,
     threads: Threads,
     pasts: OnceLock<Arc<Pasts>>,
-    /// One for each connection that there may be.
+    /// One permit for each allowed connection.
     places: Arc<Semaphore>,
-    /// So many are there when nobody is connected.
+    /// The total number of permits in `places`.
     places_all: usize,
-    /// Connections so far.
+    /// The number of connections accepted so far.
     came: AtomicU64,
     quiet: Mutex<Quiet>,
 }
 
-/// Since when nobody has been connected, as far as anybody has looked.
+/// The start of the current period without connections, as of the last check.
 struct Quiet {
     since: Instant,
     came: u64,
 }
 
 impl Server {
-    /// A server that listens to nobody yet, with a plain door.
+    /// Creates a server without authentication rules or TLS. It does not accept connections yet.
     ///
     /// # Errors
-    /// There are no threads to be had for sessions.
+    /// The session threads cannot be started.
     pub fn new(database: Arc<Database>, limits: Limits) -> std::io::Result<Arc<Server>> {
         Server::behind(Door::plain(), database, limits)
     }
 
-    /// The same behind a door of its own.
+    /// Like [`Server::new`], but with the given authenticator.
     ///
     /// # Errors
-    /// The same.
+    /// The session threads cannot be started.
     pub fn behind(door: Arc<Door>, database: Arc<Database>, limits: Limits) -> std::io::Result<Arc<Server>> {
         let registry = Registry::new(limits.connections_max, limits.reserved, Arc::clone(&door));
         let threads = Threads::start()?;
@@ -126,27 +126,27 @@ impl Server {
         }))
     }
 
-    /// Lets sessions look back. Said before the first one, once.
+    /// Enables time travel (`sextant.as_of`). Must be called once, before the first session.
     pub(crate) fn look_back(&self, pasts: Arc<Pasts>) {
         let _ = self.pasts.set(pasts);
     }
 
-    /// The database that the engine opened first.
+    /// Returns the database that the engine opened first.
     pub(crate) fn database(&self) -> &Database {
         &self.database
     }
 
-    /// Why everybody who reaches the port from elsewhere is let in, if that is so.
+    /// Returns a warning with the reason if remote clients can connect without authentication.
     pub(crate) fn is_open_to_all(&self) -> Option<String> {
         self.door.is_open_to_all(&self.database)
     }
 
-    /// Accepts clients for ever. Drop the future to accept no more; sessions go on until [`Server::end`].
+    /// Accepts clients until the future is dropped. Sessions continue until [`Server::end`].
     pub async fn accept(self: Arc<Server>, listener: TcpListener) {
         self.accept_from(&mut Acceptor::new(listener)).await;
     }
 
-    /// The same, for who wants the port back.
+    /// Like [`Server::accept`], but borrows the acceptor so that the caller keeps the port.
     pub(crate) async fn accept_from(self: Arc<Server>, acceptor: &mut Acceptor) {
         loop {
             match acceptor.accept().await {
@@ -174,13 +174,13 @@ impl Server {
         }
     }
 
-    /// Sessions now.
+    /// Returns the number of open sessions.
     #[must_use]
     pub fn connections(&self) -> usize {
         self.registry.len()
     }
 
-    /// For how long nobody has been connected, to be asked again and again.
+    /// Returns how long the server has had no connections. Must be polled regularly to be accurate.
     pub(crate) fn quiet_for(&self) -> Duration {
         let is_empty = self.places.available_permits() == self.places_all;
         let came = self.came.load(Relaxed);
@@ -191,24 +191,24 @@ impl Server {
         quiet.since.elapsed()
     }
 
-    /// How long sessions have waited in all because they may not use all processors.
+    /// Returns the total time that session threads have waited because of the CPU limit.
     pub(crate) fn waited(&self) -> Duration {
         self.threads.waited()
     }
 
-    /// Lets sessions use so many processors.
+    /// Limits sessions to `processors` CPUs.
     pub(crate) fn allow_processors(&self, processors: usize) {
         self.threads.allow(processors);
         sextant_sql::allow_processors(processors);
     }
 
-    /// What every session does now.
+    /// Returns the current activity of each session.
     #[must_use]
     pub fn activity(&self) -> Vec<Shown> {
         self.registry.activity()
     }
 
-    /// Keeps /metrics up to date about the sessions, and says it when the port lets everybody in. Never ends.
+    /// Keeps the session metrics up to date, and warns if the port accepts unauthenticated remote clients. Never returns.
     pub async fn measure(&self) {
         let mut said = None;
         loop {
@@ -225,7 +225,7 @@ impl Server {
         }
     }
 
-    /// Ends every session and waits until they are gone, at most `grace`. True when they are.
+    /// Ends every session and waits up to `grace` for them to close. Returns true if they all did.
     pub async fn end(&self, end: End, grace: Duration) -> bool {
         self.registry.end(end);
         tokio::time::timeout(grace, self.registry.emptied()).await.is_ok()

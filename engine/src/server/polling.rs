@@ -1,13 +1,12 @@
-//! Polling before sleeping: a session thread with nothing to do looks for something to do for a moment before it sleeps.
+//! Busy polling: an idle session thread polls briefly for work before it sleeps.
 //!
-//! To wake a thread that sleeps takes the kernel 5 us where its processor is awake, and ten times as many where that is a virtual
-//! one that has been given back to its host; a client's next statement takes 10 to 20 us to come. So a thread looks again and
-//! again for up to [`WINDOW`], as the kernel itself does in guests that have `guest_halt_poll_ns` set. What must hold:
-//! - it takes nothing from anybody: between two looks the processor is offered to others, and once one of them takes it the
-//!   thread sleeps;
-//! - where it finds nothing, or is in the way, it is tried ever more rarely, down to once in 128 times.
+//! Waking a sleeping thread takes the kernel 5 us if its CPU is awake, and ten times as long on a virtual CPU that has been
+//! returned to its host. A client's next statement arrives in 10 to 20 us. So a thread polls for up to [`WINDOW`], as the kernel
+//! does in guests with `guest_halt_poll_ns` set. Invariants:
+//! - Polling takes no CPU from other work. The thread yields between polls, and sleeps as soon as another thread takes the CPU.
+//! - If polling finds nothing or meets contention, it backs off, down to one attempt in 128.
 //!
-//! Why, and what it brings: docs/decisions/0029.
+//! Rationale and measurements: docs/decisions/0029.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant};
@@ -17,24 +16,24 @@ use tokio::sync::Notify;
 
 use super::metrics;
 
-/// How long a thread looks for something to do.
+/// How long a thread polls for work.
 const WINDOW: Duration = Duration::from_micros(50);
-/// Who offers the processor to others and gets it back later than this has not had it meanwhile.
+/// A yield that takes longer than this means that another thread used the CPU.
 const OFFERED: Duration = Duration::from_micros(4);
 
-/// What came of polling.
+/// The outcome of one polling period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Outcome {
-    /// A session had something to do.
+    /// A session had work to do.
     Found,
-    /// Others wanted the processor.
+    /// Another thread wanted the CPU.
     Contended,
-    /// Nothing came in time.
+    /// No work arrived in time.
     Nothing,
 }
 
 impl Outcome {
-    /// Its label in metrics.
+    /// Returns the metric label.
     fn name(self) -> &'static str {
         match self {
             Outcome::Found => "found",
@@ -44,36 +43,36 @@ impl Outcome {
     }
 }
 
-/// One for each session thread; see the module.
+/// The busy-polling state of one session thread.
 #[derive(Debug, Default)]
 pub(super) struct Poller {
-    /// The thread is about to sleep.
+    /// Notified when the thread is about to sleep.
     idle: Notify,
-    /// It is to sleep now: polling is over until it has slept.
+    /// Whether polling is finished until the thread has slept.
     over: AtomicBool,
-    /// How often a session was run.
+    /// The number of times that a session has been run on this thread.
     runs: AtomicU64,
 }
 
 impl Poller {
-    /// The runtime is about to sleep. A task that is woken here runs first.
+    /// Called before the runtime parks. A task that is woken here runs before it does.
     pub(super) fn before_sleep(&self) {
         if !self.over.load(Relaxed) {
             self.idle.notify_one();
         }
     }
 
-    /// The runtime has slept.
+    /// Called after the runtime unparks.
     pub(super) fn after_sleep(&self) {
         self.over.store(false, Relaxed);
     }
 
-    /// A session is run.
+    /// Records that a session is being run.
     pub(super) fn count_run(&self) {
         self.runs.fetch_add(1, Relaxed);
     }
 
-    /// A task of the thread's runtime, for as long as that lives.
+    /// The polling task, which runs for the lifetime of the thread's runtime.
     pub(super) async fn run(&self) {
         let mut tries = Tries::default();
         loop {
@@ -101,7 +100,7 @@ impl Poller {
             if now - offered > OFFERED {
                 return Outcome::Contended;
             }
-            // The runtime asks the kernel what has come, and runs sessions that it came for.
+            // Yielding lets the runtime poll for I/O and run the sessions that are ready.
             tokio::task::yield_now().await;
             if self.runs.load(Relaxed) != runs {
                 return Outcome::Found;
@@ -124,7 +123,7 @@ mod tests {
             let start = Instant::now();
             assert_ne!(poller.poll().await, Outcome::Found);
             assert!(start.elapsed() < Duration::from_secs(5));
-            // Others may be in the way of one try.
+            // Retry, because a single attempt may meet contention.
             let found = async {
                 for _ in 0..1000 {
                     let run = async { poller.count_run() };

@@ -1,4 +1,4 @@
-//! Who is connected: what a CancelRequest looks up, what a stop of the engine tells, and the limit on connections.
+//! The registry of connected sessions, used for cancel requests, shutdown and the connection limit.
 
 use std::collections::BTreeMap;
 use std::collections::hash_map::RandomState;
@@ -27,19 +27,19 @@ struct Entry {
 struct Inner {
     sessions: BTreeMap<i32, Entry>,
     last: i32,
-    /// Set once: whoever connects now is told at once.
+    /// Set at shutdown. Sessions that connect afterwards are ended immediately.
     end: Option<End>,
 }
 
-/// See the module.
+/// The connected sessions, by process ID.
 pub(super) struct Registry {
     inner: Mutex<Inner>,
     secrets: RandomState,
     limit: usize,
-    /// Of these, how many only superusers get.
+    /// The number of slots out of `limit` that are reserved for superusers.
     reserved: usize,
     emptied: Notify,
-    /// Who may come in.
+    /// The authenticator, which provides the rows of `pg_hba_file_rules`.
     door: Arc<Door>,
 }
 
@@ -85,21 +85,21 @@ impl Sessions for Registry {
     }
 }
 
-/// A place in the registry, given back when dropped.
+/// A session's slot in the registry, released on drop.
 pub(super) struct Ticket {
     pub(super) registry: Arc<Registry>,
-    /// The number that BackendKeyData calls the process.
+    /// The process ID sent in BackendKeyData.
     pub(super) process: i32,
-    /// What a CancelRequest must know.
+    /// The secret key that a CancelRequest must present.
     pub(super) secret: i32,
-    /// How this session is stopped.
+    /// The handle for cancelling or terminating this session.
     pub(super) interrupt: Arc<Interrupt>,
-    /// Where it says what it does.
+    /// The activity record that the session updates.
     pub(super) activity: Arc<Activity>,
 }
 
 impl Registry {
-    /// Places for `limit` sessions, the last `reserved` of them for superusers.
+    /// Creates a registry for `limit` sessions, of which `reserved` are for superusers.
     pub(super) fn new(limit: usize, reserved: usize, door: Arc<Door>) -> Arc<Registry> {
         Arc::new(Registry {
             inner: Mutex::default(),
@@ -111,10 +111,10 @@ impl Registry {
         })
     }
 
-    /// A place for one more session.
+    /// Registers a new session.
     ///
     /// # Errors
-    /// 53300: there are as many as allowed, of all or of the role.
+    /// 53300 if the server's or the role's connection limit is reached.
     pub(super) fn admit(self: &Arc<Registry>, client: Client, login: &Login) -> Result<Ticket, SqlError> {
         let refused = |message: String| Err(SqlError::new(codes::TOO_MANY_CONNECTIONS, message));
         let mut inner = self.inner.lock();
@@ -123,7 +123,7 @@ impl Registry {
             return refused("sorry, too many clients already".to_owned());
         }
         if !login.superuser {
-            // A server with few places has one for others.
+            // Always leave at least one slot that is not reserved.
             if free <= self.reserved.min(self.limit - 1) {
                 return refused(
                     "remaining connection slots are reserved for non-replication superuser connections"
@@ -136,7 +136,7 @@ impl Registry {
             }
         }
         let process = inner.free_number();
-        // The hash is keyed by the operating system's randomness (SipHash), which nobody outside can compute.
+        // The hash (SipHash) has a random key from the operating system, so clients cannot predict the secret.
         let secret = self.secrets.hash_one(process) as i32;
         let interrupt = Arc::new(Interrupt::default());
         if let Some(end) = inner.end {
@@ -150,7 +150,7 @@ impl Registry {
         Ok(Ticket { registry: Arc::clone(self), process, secret, interrupt, activity })
     }
 
-    /// Cancels what `process` runs, if the secret is its own.
+    /// Cancels the current statement of `process` if `secret` matches.
     pub(super) fn cancel(&self, process: i32, secret: i32) -> bool {
         match self.inner.lock().sessions.get(&process) {
             Some(entry) if entry.secret == secret => {
@@ -161,7 +161,7 @@ impl Registry {
         }
     }
 
-    /// Ends every session, and all that come.
+    /// Ends all current and future sessions.
     pub(super) fn end(&self, end: End) {
         let mut inner = self.inner.lock();
         inner.end = Some(end);
@@ -170,7 +170,7 @@ impl Registry {
         }
     }
 
-    /// What every session does now.
+    /// Returns the current activity of each session.
     pub(super) fn activity(&self) -> Vec<Shown> {
         let now = Instant::now();
         let inner = self.inner.lock();
@@ -183,7 +183,7 @@ impl Registry {
         entry.inspect(|entry| stop(&entry.interrupt)).is_some()
     }
 
-    /// Shows on /metrics what holds others up when it lasts.
+    /// Updates the metrics for idle and long-running transactions.
     pub(super) fn measure(&self) {
         let now = Instant::now();
         let inner = self.inner.lock();
@@ -198,12 +198,12 @@ impl Registry {
         metrics::TRANSACTION_SECONDS.set(open_longest.as_secs_f64());
     }
 
-    /// Sessions now.
+    /// Returns the number of open sessions.
     pub(super) fn len(&self) -> usize {
         self.inner.lock().sessions.len()
     }
 
-    /// Resolves when nobody is connected.
+    /// Waits until no session is connected.
     pub(super) async fn emptied(&self) {
         loop {
             let notified = self.emptied.notified();

@@ -1,8 +1,8 @@
-//! Waiting for what seldom happens, beside what happens all the time.
+//! A wrapper that makes rarely ready futures cheap to poll.
 //!
-//! Between two messages a session listens for its end, for that of its database and for notifications. To enter and leave the lists of
-//! those who wait takes locks, some of them shared by all sessions. So each of these futures lives as long as the session, and is polled
-//! only once it was woken.
+//! Between messages, a session waits for its termination, for its database to be dropped, and for notifications. Joining and
+//! leaving those wait lists takes locks, some of them shared by all sessions. So each of these futures lives as long as the
+//! session and is polled only after it has been woken.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -12,11 +12,11 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use parking_lot::Mutex;
 
-/// A future that costs next to nothing to poll while nobody has woken it.
+/// A future that polls its inner future only after that has been woken.
 pub(super) struct Seldom<'a, T> {
     future: Pin<Box<dyn Future<Output = T> + Send + 'a>>,
     bell: Arc<Bell>,
-    /// What the bell has, to be compared without its lock.
+    /// A copy of the waker in `bell`, for comparison without taking the lock.
     task: Waker,
 }
 
@@ -44,7 +44,7 @@ impl<T> Future for Seldom<'_, T> {
     type Output = T;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<T> {
-        // A session that moves to another thread is another task there.
+        // The waker changes when the session moves to another thread.
         if !self.task.will_wake(context.waker()) {
             self.task.clone_from(context.waker());
             self.bell.task.lock().clone_from(context.waker());

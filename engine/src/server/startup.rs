@@ -1,6 +1,6 @@
-//! From an accepted socket to a session: encryption requests, CancelRequest, protocol version, startup parameters.
+//! Connection startup: encryption requests, CancelRequest, protocol version and startup parameters.
 //!
-//! Between [`Opening::Session`] and [`welcome`] the [door](crate::door) finds out whether the client is who it says.
+//! [Authentication](crate::door) takes place between [`Opening::Session`] and [`welcome`].
 
 use std::net::SocketAddr;
 
@@ -13,29 +13,29 @@ use crate::session::{Failure, codes};
 use crate::wire::startup::{Startup, decode};
 use crate::wire::{Wire, backend};
 
-/// What a client wants.
+/// The outcome of reading a client's startup packets.
 pub(super) enum Opening {
-    /// A session with these startup parameters.
+    /// The client requests a session with these startup parameters.
     Session(Parameters),
-    /// A cancellation, which was done; nothing is answered.
+    /// The client sent a cancel request, which has been handled and gets no response.
     Cancelled,
-    /// It went away.
+    /// The client disconnected.
     Gone,
 }
 
-/// The startup packet's parameters, taken apart.
+/// The parsed parameters of the startup packet.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Parameters {
     pub(super) user: String,
     pub(super) database: String,
-    /// Settings in the client's order, those of `options` first.
+    /// The settings in the client's order, starting with those from `options`.
     pub(super) settings: Vec<(String, String)>,
     /// Set when the client asked for more than protocol 3.0.
     negotiate: bool,
     unknown_options: Vec<String>,
 }
 
-/// Reads until the client says what it wants.
+/// Handles encryption requests until the client sends a startup packet or a cancel request.
 pub(super) async fn read(
     wire: &mut Wire,
     peer: SocketAddr,
@@ -51,7 +51,7 @@ pub(super) async fn read(
             ));
         }
     }
-    // One request for TLS, one for GSSAPI, then the real packet.
+    // A client sends at most a TLS request, a GSSAPI request, and then the startup packet.
     for _ in 0..3 {
         let Some(packet) = wire.startup().await? else {
             return Ok(Opening::Gone);
@@ -103,7 +103,7 @@ async fn encrypt(wire: &mut Wire, peer: SocketAddr, door: &Door) -> Result<(), F
     let outcome = wire.encrypt(&tls.acceptor, tls.binding.clone()).await;
     let name = if outcome.is_ok() { "done" } else { "failed" };
     HANDSHAKES.with_label_values(&[name]).inc();
-    // Clients that distrust the certificate, or whose own is not trusted here, look like this.
+    // The handshake also fails if either side does not trust the other's certificate.
     outcome.map_err(|error| {
         tracing::info!(%peer, "a TLS handshake failed: {error}");
         error.into()
@@ -149,7 +149,8 @@ fn take_apart(minor: u16, parameters: Vec<(String, String)>) -> Result<Parameter
     Ok(got)
 }
 
-/// `-c name=value`, `-cname=value` and `--name=value`, separated by blanks; a backslash keeps the character after it.
+/// Parses the `options` parameter: `-c name=value`, `-cname=value` and `--name=value`, separated by spaces. A backslash escapes
+/// the next character.
 fn options(text: &str) -> Result<Vec<(String, String)>, Failure> {
     let mut words = split(text).into_iter();
     let mut settings = Vec::new();
@@ -183,7 +184,7 @@ fn split(text: &str) -> Vec<String> {
     words
 }
 
-/// The first messages of a session, up to what the session itself reports.
+/// Writes the first messages of a session: protocol negotiation, AuthenticationOk and BackendKeyData.
 pub(super) fn welcome(out: &mut BytesMut, parameters: &Parameters, ticket: &Ticket) {
     if parameters.negotiate {
         let unknown: Vec<&str> = parameters.unknown_options.iter().map(String::as_str).collect();

@@ -1,11 +1,11 @@
-//! Session threads: as many as processors, each with a runtime of its own. A session lives on the thread that it was given to.
+//! Session threads: one per processor, each with its own runtime. A session stays on the thread that it was assigned to.
 //!
-//! A runtime that hands tasks from thread to thread wakes a second thread for nearly every message, to look whether there is
-//! more; on a machine with few processors that costs as much as a short statement.
+//! A work-stealing runtime wakes a second thread for nearly every message to look for more work. On a machine with few processors,
+//! that costs as much as a short statement.
 //!
-//! Sessions share their thread by [turns](sextant_tables::turn) of a millisecond, which is long beside a point select. So a session
-//! whose statement uses up [`TURNS_AT_HOME`] turns in a row moves to a second set of threads, for long work alone, and comes back
-//! after its next short statement. How many of all these threads may work at a time says the [`Gate`].
+//! Sessions share a thread in [time slices](sextant_tables::turn) of one millisecond, which is long compared with a point select.
+//! So a session whose statement exhausts [`TURNS_AT_HOME`] slices in a row moves to a second set of threads for long-running work,
+//! and moves back after its next short statement. The [`Gate`] limits how many of all these threads run at once.
 
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
@@ -22,16 +22,16 @@ use tokio::sync::oneshot;
 use super::gate::{Gate, Pass};
 use super::polling::Poller;
 
-/// A session that uses up so many turns in a row does long work. One alone may be used up because the system gave the processor to
-/// another process.
+/// The number of consecutive exhausted time slices after which a session counts as long-running. A single slice can be exhausted
+/// just because the operating system preempted the thread.
 const TURNS_AT_HOME: u32 = 2;
 
-/// See the module. Dropping it ends the threads, and the sessions on them.
+/// The session thread pools. Dropping this value stops the threads and their sessions.
 pub(super) struct Threads {
     homes: Vec<Thread>,
     for_long_work: Arc<[Thread]>,
     gate: Arc<Gate>,
-    /// Dropped when the threads are to end.
+    /// Dropping these senders stops the threads.
     _lives: Vec<oneshot::Sender<()>>,
 }
 
@@ -44,10 +44,10 @@ struct Thread {
 }
 
 impl Threads {
-    /// Starts them.
+    /// Starts the threads.
     ///
     /// # Errors
-    /// The operating system gives no thread, or none of what a runtime takes.
+    /// The operating system cannot provide a thread or the resources for a runtime.
     pub(super) fn start() -> std::io::Result<Threads> {
         let count = std::thread::available_parallelism().map_or(1, Into::into);
         let (gate, mut lives) = (Arc::<Gate>::default(), Vec::new());
@@ -58,28 +58,28 @@ impl Threads {
         Ok(Threads { homes, for_long_work, gate, _lives: lives })
     }
 
-    /// Lets so many of them work at a time; at least one does.
+    /// Limits the number of threads that run at once, to a minimum of one.
     pub(super) fn allow(&self, threads: usize) {
-        // Of those for long work and the others each there are as many as processors.
+        // Each of the two pools has one thread per processor.
         let all = threads >= self.homes.len();
         self.gate.allow((!all).then_some(threads.max(1)));
     }
 
-    /// How long threads have waited in all because not all may work at a time.
+    /// Returns the total time that threads have waited because of the limit.
     pub(super) fn waited(&self) -> Duration {
         self.gate.waited()
     }
 
-    /// Runs a session on the thread that has the fewest.
+    /// Runs a session on the thread with the fewest sessions.
     ///
     /// # Errors
-    /// The socket cannot be handed over: it is closed then.
+    /// The socket cannot be moved to that thread, and has been closed.
     pub(super) fn spawn<S: Future<Output = ()> + Send>(
         &self,
         stream: TcpStream,
         session: impl FnOnce(TcpStream) -> S + Send + 'static,
     ) -> std::io::Result<()> {
-        // It was accepted by another runtime, which must no longer look at it.
+        // Deregister the socket from the runtime that accepted it.
         let stream = stream.into_std()?;
         let work = Box::pin(async move {
             match TcpStream::from_std(stream) {
@@ -116,11 +116,11 @@ impl Thread {
         let (live, ended) = oneshot::channel::<()>();
         let thread = std::thread::Builder::new().name(name);
         thread.stack_size(sextant_sql::STACK_BYTES).spawn(move || {
-            // A task, not what the runtime waits for: to wake that takes a call to the kernel.
+            // Spawn a task instead of using `block_on`, because waking the `block_on` future needs a system call.
             runtime.spawn(async move { task.run().await });
-            // Nothing is ever sent.
+            // This returns when the sender is dropped.
             let _ = runtime.block_on(ended);
-            // Reads and writes of spill files may still be on their way.
+            // Do not wait for spill file I/O that may still be in flight.
             runtime.shutdown_background();
         })?;
         lives.push(live);
@@ -128,7 +128,7 @@ impl Thread {
     }
 }
 
-/// A session's place on a thread, given back when dropped.
+/// A session's assignment to a thread, released on drop.
 struct Place(Thread);
 
 impl Place {
@@ -145,8 +145,8 @@ impl Drop for Place {
     }
 }
 
-/// A session that moves between threads. What it waits for (its socket, timers) stays with the runtime that it was made on, and
-/// wakes it wherever it is.
+/// A session that can move between threads. Its socket and timers stay registered with the runtime that created them, and wake the
+/// session on any thread.
 struct Moving {
     work: Pin<Box<dyn Future<Output = ()> + Send>>,
     home: Place,
@@ -154,7 +154,7 @@ struct Moving {
 }
 
 impl Moving {
-    /// Runs on its own thread until its work turns out to be long.
+    /// Runs the session on its home thread until its work turns out to be long.
     fn live_at_home(mut self) {
         let Thread { runtime, poller, pass, .. } = self.home.0.clone();
         runtime.spawn(async move {
@@ -172,7 +172,7 @@ impl Moving {
         });
     }
 
-    /// Runs on a thread for long work until a statement was short.
+    /// Runs the session on a thread for long-running work until it completes a short statement.
     fn work_away(mut self) {
         let Some(place) = Place::with_fewest(&self.for_long_work) else { return };
         let Thread { runtime, poller, pass, .. } = place.0.clone();
@@ -212,7 +212,7 @@ mod tests {
 
     use super::*;
 
-    /// A connection whose session is `serve`; the client's end.
+    /// Opens a connection that is served by `serve`, and returns the client's end.
     async fn connected<S: Future<Output = ()> + Send>(
         threads: &Threads,
         serve: impl FnOnce(TcpStream) -> S + Send + 'static,
@@ -231,7 +231,7 @@ mod tests {
         let threads = Threads::start().expect("threads");
         let here = || std::thread::current().name().unwrap_or_default().to_owned();
         let serve = async move |mut stream: TcpStream| {
-            // A statement works for so many milliseconds, and tells where it was at its end.
+            // Each statement works for the given milliseconds and then reports its thread.
             while let Ok(millis) = stream.read_u8().await {
                 let end = std::time::Instant::now() + Duration::from_millis(millis.into());
                 while std::time::Instant::now() < end {
@@ -254,7 +254,7 @@ mod tests {
         for _ in 0..3 {
             assert!(told(50).await.starts_with("long-work-"));
         }
-        // The machine may give the processor to others during one of them.
+        // Retry, because the thread may be preempted during a short statement.
         let mut at = told(0).await;
         for _ in 0..100 {
             at = told(0).await;

@@ -1,4 +1,4 @@
-//! Changes of the catalog that have transactions of their own, for the audit trail. All others are told by `sextant_sql`.
+//! Audits the DDL statements that run their own transactions. `sextant_sql` audits all others.
 
 use sextant_sql::{AuditedChange, ChangeClass, StatementKind, audited_failure};
 
@@ -7,7 +7,7 @@ use super::run::Tag;
 use super::{Failure, Session};
 
 impl Session {
-    /// Notes what came of such a statement.
+    /// Audits the outcome of a statement that runs its own transactions, such as CREATE DATABASE.
     pub(super) fn note_apart(&self, statement: &Statement, done: &Result<Tag, Failure>) {
         use StatementKind as K;
         let (class, command) = match statement.kind() {

@@ -4,7 +4,7 @@
 
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
-/// Appends a text in the other encoding.
+/// A function that appends text converted to the target encoding.
 pub(super) type Recode<'r> = &'r dyn Fn(&[u8], &mut Vec<u8>) -> SqlResult<()>;
 
 /// The deepest nesting of arrays and rows. A client chooses the types inside a value, so it chooses the depth.
@@ -13,7 +13,7 @@ const DEPTH_MAX: usize = 200;
 const QUERY_OPERAND: u8 = 1;
 const QUERY_PHRASE: u8 = 4;
 
-/// A binary value of type `ty` with all its text converted by `recode`.
+/// Returns a binary value of type `ty` with all its text converted by `recode`.
 pub(super) fn convert(bytes: &[u8], ty: SqlType, recode: Recode<'_>) -> SqlResult<Vec<u8>> {
     let mut out = Vec::with_capacity(bytes.len());
     Converter { rest: bytes, out: &mut out, recode, depth: 0 }.value(ty)?;
@@ -31,7 +31,7 @@ struct Converter<'c> {
 impl Converter<'_> {
     fn value(mut self, ty: SqlType) -> SqlResult<()> {
         match ty.oid {
-            // One byte, and no character.
+            // A "char" is a raw byte, not text.
             oids::CHAR => {}
             oids::JSONB | oids::JSONPATH => {
                 self.copy(1);

@@ -1,11 +1,11 @@
-//! The transaction block.
+//! The state machine of a session's transaction block.
 //!
 //! | state | entered by | ReadyForQuery |
 //! | --- | --- | --- |
-//! | idle | start, COMMIT, ROLLBACK, the end of an implicit transaction | `I` |
+//! | idle | session start, COMMIT, ROLLBACK, the end of an implicit transaction | `I` |
 //! | implicit | the first statement outside a block; ends with its query string, or at Sync | (never seen) |
-//! | open | BEGIN; before the first statement there is no transaction below it yet | `T` |
-//! | failed | an error in an open block; what it did since its last savepoint, or all of it, is rolled back at once | `E` |
+//! | open | BEGIN | `T` |
+//! | failed | an error in an open block; the work since the last savepoint, or all of it, is rolled back immediately | `E` |
 
 use std::pin::pin;
 use std::time::Instant;
@@ -30,29 +30,29 @@ pub(super) enum State {
     Failed,
 }
 
-/// See the module.
+/// The state of a session's transaction block.
 #[derive(Default)]
 pub(super) struct Block {
     pub(super) state: State,
     pub(super) txn: Option<Transaction>,
-    /// What BEGIN or SET TRANSACTION said; else the session's default counts.
+    /// The isolation level from BEGIN or SET TRANSACTION. `None` means the session's default.
     isolation: Option<IsolationLevel>,
     pub(super) read_only: Option<bool>,
     deferrable: Option<bool>,
-    /// A statement has run: the isolation level stands.
+    /// Whether a statement has run, after which the isolation level cannot change.
     pub(super) used: bool,
     /// The transaction was begun only to hold the locks of planning; no statement has run in it.
     pub(super) only_planned: bool,
-    /// Its statements come in one query string.
+    /// Whether the transaction comes from a query string with several statements.
     pub(super) is_of_several: bool,
-    /// The outermost first; each has its number in the transaction below.
+    /// The savepoints, outermost first. Each holds its number in the underlying transaction.
     pub(super) savepoints: Vec<Savepoint>,
-    /// Savepoints set so far: what is made behind one has a higher number than it.
+    /// The number of savepoints set so far. A portal created after a savepoint has a higher serial than that savepoint.
     pub(super) serial: u64,
 }
 
 impl Block {
-    /// As ReadyForQuery says it.
+    /// Returns the transaction status for ReadyForQuery.
     pub(super) fn status(&self) -> Status {
         match self.state {
             State::Idle | State::Implicit => Status::Idle,
@@ -61,13 +61,13 @@ impl Block {
         }
     }
 
-    /// True between BEGIN and its end.
+    /// Whether the session is inside a block started by BEGIN.
     pub(super) fn is_explicit(&self) -> bool {
         matches!(self.state, State::Open | State::Failed)
     }
 }
 
-/// The error for anything but the end of a failed block.
+/// Returns the error for a statement that is not allowed in a failed block.
 pub(super) fn in_failed_block() -> SqlError {
     SqlError::new(
         sqlstate::IN_FAILED_TRANSACTION,
@@ -84,7 +84,7 @@ impl Session {
         self.warn(sqlstate::NO_ACTIVE_TRANSACTION, "there is no transaction in progress", wire);
     }
 
-    /// Whether the transaction lasts beyond the statement: behind BEGIN, or in a query string of several.
+    /// Whether the transaction outlasts the statement: after BEGIN, or in a multi-statement query string.
     pub(super) fn is_in_block(&self) -> bool {
         self.block.is_explicit() || self.block.is_of_several
     }
@@ -95,7 +95,7 @@ impl Session {
         self.warn(sqlstate::NO_ACTIVE_TRANSACTION, &message, wire);
     }
 
-    /// Makes sure that a statement has a transaction to run in.
+    /// Starts an implicit transaction if none is open. Fails in a failed block.
     pub(super) fn ensure_transaction(&mut self) -> SqlResult<()> {
         if self.block.state == State::Failed {
             return Err(in_failed_block());
@@ -110,7 +110,7 @@ impl Session {
     }
 
     fn start_transaction(&mut self) {
-        // Defaults that are set meanwhile count for the next one.
+        // Fix the modes now, so that changed defaults apply only to the next transaction.
         let modes = self.modes();
         (self.block.isolation, self.block.read_only) = (modes.isolation, modes.read_only);
         self.block.deferrable = modes.deferrable;
@@ -122,7 +122,7 @@ impl Session {
         self.context.start_transaction();
     }
 
-    /// Those of this transaction, or of the next when there is none.
+    /// Returns the modes of the current transaction, or of the next one if none is open.
     fn modes(&self) -> TransactionModes {
         TransactionModes {
             isolation: Some(self.isolation()),
@@ -131,32 +131,33 @@ impl Session {
         }
     }
 
-    /// Lets the settings say what the modes are, for SHOW and `current_setting`.
+    /// Publishes the transaction modes in the settings, for SHOW and `current_setting`.
     pub(super) fn show_modes(&self) {
         self.settings.lock().show_modes(self.modes());
     }
 
-    /// The level of this transaction, or of the next when there is none.
+    /// Returns the isolation level of the current transaction, or of the next one if none is open.
     pub(super) fn isolation(&self) -> IsolationLevel {
         self.block.isolation.unwrap_or(self.derived.isolation)
     }
 
-    /// When the transaction that is open began: what 'now' means in it.
+    /// Returns the start time of the open transaction, which is its value of 'now'.
     pub(super) fn began(&self) -> Option<i64> {
         self.block.txn.as_ref().map(|_| self.context.transaction_start)
     }
 
-    /// Whether this transaction, or the next, may not write.
+    /// Whether the current or next transaction is read-only.
     pub(super) fn read_only(&self) -> bool {
         self.db.is_replica() || self.block.read_only.unwrap_or(self.derived.read_only)
     }
 
-    /// Whether this transaction, or the next, waits for a safe snapshot if it is serializable and may not write.
+    /// Whether the current or next transaction is DEFERRABLE, and so waits for a safe snapshot if it is serializable and
+    /// read-only.
     pub(super) fn deferrable(&self) -> bool {
         self.block.deferrable.unwrap_or(self.derived.deferrable)
     }
 
-    /// BEGIN.
+    /// Executes BEGIN.
     pub(super) fn begin(&mut self, modes: TransactionModes, wire: &mut Wire) -> SqlResult<()> {
         match self.block.state {
             State::Failed => return Err(in_failed_block()),
@@ -165,7 +166,7 @@ impl Session {
             }
             State::Idle | State::Implicit => {}
         }
-        // What ran before BEGIN in the same string belongs to the block, as in PostgreSQL.
+        // As in PostgreSQL, statements before BEGIN in the same query string become part of the block.
         self.set_modes(modes)?;
         self.block.state = State::Open;
         if self.block.txn.is_none() {
@@ -174,7 +175,7 @@ impl Session {
         Ok(())
     }
 
-    /// SET TRANSACTION, and the modes of BEGIN: for this transaction only.
+    /// Applies the modes of SET TRANSACTION or BEGIN to the current transaction.
     pub(super) fn set_modes(&mut self, modes: TransactionModes) -> SqlResult<()> {
         if let Some(level) = modes.isolation {
             if self.block.used && self.isolation() != level {
@@ -210,7 +211,7 @@ impl Session {
             self.set_deferrable(deferrable)?;
         }
         if !self.block.used && self.block.savepoints.is_empty() && self.block.txn.is_some() {
-            // Nothing has run: begin anew with the new modes.
+            // No statement has run yet, so restart the transaction with the new modes.
             if let Some(txn) = self.block.txn.take() {
                 txn.rollback();
             }
@@ -220,7 +221,7 @@ impl Session {
         Ok(())
     }
 
-    /// SET TRANSACTION SNAPSHOT: this transaction sees what the one sees that exported it.
+    /// Executes SET TRANSACTION SNAPSHOT, which imports the snapshot that another transaction exported.
     pub(super) fn import_snapshot(&mut self, name: &str) -> SqlResult<()> {
         let refused = if self.block.used {
             Some("SET TRANSACTION SNAPSHOT must be called before any query")
@@ -235,7 +236,7 @@ impl Session {
         let message = match self.isolation() {
             IsolationLevel::RepeatableRead => None,
             IsolationLevel::Serializable => {
-                Some("a serializable transaction cannot see what another one sees: use REPEATABLE READ")
+                Some("a serializable transaction cannot import a snapshot: use REPEATABLE READ")
             }
             _ => Some(
                 "a snapshot-importing transaction must have isolation level SERIALIZABLE or REPEATABLE READ",
@@ -249,7 +250,7 @@ impl Session {
             let message = format!("invalid snapshot identifier: \"{name}\"");
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
         }
-        // Other modes would need another transaction.
+        // Freeze the modes, because changing them would restart the transaction and lose the snapshot.
         self.block.used = true;
         Ok(())
     }
@@ -266,7 +267,7 @@ impl Session {
         Err(SqlError::new(sqlstate::ACTIVE_TRANSACTION, refused))
     }
 
-    /// COMMIT. Its command tag: a failed block answers ROLLBACK.
+    /// Executes COMMIT and returns its command tag, which is ROLLBACK in a failed block.
     pub(super) async fn commit_block(
         &mut self,
         chain: bool,
@@ -292,7 +293,7 @@ impl Session {
         Ok(tag)
     }
 
-    /// ROLLBACK.
+    /// Executes ROLLBACK.
     pub(super) fn rollback_block(&mut self, chain: bool, wire: &mut Wire) -> SqlResult<()> {
         let next = self.chained(chain)?;
         if !self.block.is_explicit() {
@@ -302,7 +303,7 @@ impl Session {
         self.chain(next, wire)
     }
 
-    /// AND CHAIN: the modes of this transaction for the next.
+    /// Returns the modes that AND CHAIN carries over to the next transaction.
     fn chained(&self, chain: bool) -> SqlResult<Option<TransactionModes>> {
         if chain && !self.block.is_explicit() {
             return Err(SqlError::new(
@@ -317,16 +318,16 @@ impl Session {
         modes.map_or(Ok(()), |modes| self.begin(modes, wire))
     }
 
-    /// Commits whatever transaction there is, and waits until it is durable. Whatever comes of it, the block is over.
+    /// Commits the open transaction, if any, and waits until it is durable. The block ends whether or not the commit succeeds.
     pub(super) async fn commit(&mut self, wire: &Wire) -> SqlResult<()> {
         if self.commit_at_once() {
             return Ok(());
         }
-        // Its state is by far the largest, and that of what waits for it is moved several times for each message.
+        // Box this large future, because the futures that contain it are moved several times for each message.
         Box::pin(self.commit_and_wait(wire)).await
     }
 
-    /// Ends a transaction that wrote nothing; false when there is more to a commit.
+    /// Ends a transaction that wrote nothing. Returns false if a full commit is needed.
     fn commit_at_once(&mut self) -> bool {
         if self.has_to_prepare() {
             return false;
@@ -339,13 +340,13 @@ impl Session {
         true
     }
 
-    /// Whether notifications or cursors want something of a commit.
+    /// Whether notifications or cursors need work before the commit.
     fn has_to_prepare(&self) -> bool {
         self.mailbox.mark() > 0 || self.portals.has_cursors()
     }
 
     async fn commit_and_wait(&mut self, wire: &Wire) -> SqlResult<()> {
-        // First, for what a deferred trigger says is heard, too.
+        // Run deferred triggers first, so that their notifications are sent too.
         let ready = match self.settle(wire).await {
             Ok(()) if self.has_to_prepare() => Box::pin(self.before_commit(wire)).await,
             settled => settled.map(|()| None),
@@ -367,7 +368,7 @@ impl Session {
         result
     }
 
-    /// Asks and runs what was deferred to the end of the transaction.
+    /// Runs the deferred constraint checks and triggers.
     async fn settle(&mut self, wire: &Wire) -> SqlResult<()> {
         let Some(mut txn) = self.block.txn.take() else { return Ok(()) };
         let settled = {
@@ -378,7 +379,7 @@ impl Session {
         settled
     }
 
-    /// What may still fail and is wanted of a commit.
+    /// Materializes WITH HOLD cursors and prepares notifications. Both can still fail the commit.
     async fn before_commit(&mut self, wire: &Wire) -> SqlResult<Option<Outgoing>> {
         self.hold_cursors(wire).await?;
         let ready = pin!(self.mailbox.prepare());
@@ -399,7 +400,7 @@ impl Session {
         Ok(())
     }
 
-    /// Rolls back whatever transaction there is.
+    /// Rolls back the open transaction, if any.
     pub(super) fn rollback(&mut self) {
         if let Some(txn) = self.block.txn.take() {
             txn.rollback();
@@ -407,8 +408,8 @@ impl Session {
         self.leave(false);
     }
 
-    /// A statement failed: an implicit transaction is over, an open block waits for its end or for a way back to a
-    /// savepoint.
+    /// Handles a failed statement. An implicit transaction is rolled back; an explicit block enters the failed state until it ends
+    /// or rolls back to a savepoint.
     pub(super) fn fail(&mut self) {
         if !self.block.is_explicit() {
             return self.rollback();

@@ -1,8 +1,8 @@
-//! LISTEN and NOTIFY: sessions of one engine tell each other what they have committed.
+//! LISTEN and NOTIFY between the sessions of one engine.
 //!
-//! What must hold: who listens hears of each notification once, after its transaction has committed and in the order of the commits;
-//! of a transaction that is rolled back nobody hears anything. So transactions that notify commit one at a time. What waits to be
-//! heard takes at most [`ROOM`] bytes: when a listener holds that up, NOTIFY fails, and with it its transaction.
+//! Invariants: a listener receives each notification once, after its transaction has committed, and in commit order. A transaction
+//! that rolls back notifies no one. To keep the order, notifying transactions commit one at a time. Queued notifications use at
+//! most [`ROOM`] bytes; if a slow listener fills the queue, NOTIFY fails and aborts its transaction.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::sync::Arc;
@@ -15,22 +15,22 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 use tokio::sync::{Notify, OwnedMutexGuard};
 
-/// Bytes of notifications that wait, in all sessions together.
+/// The maximum total size of the queued notifications of all sessions, in bytes.
 const ROOM: usize = 64 << 20;
-/// What one takes beside its text.
+/// The bytes charged for each notification in addition to its text.
 const OVERHEAD: usize = 128;
-/// As PostgreSQL.
+/// The payload and channel name limits are PostgreSQL's.
 const PAYLOAD_BYTES_MAX: usize = 7999;
 const CHANNEL_BYTES_MAX: usize = 63;
 
-/// Something that was notified.
+/// A notification sent by NOTIFY.
 #[derive(Debug)]
 pub(super) struct Notification {
-    /// The session that did.
+    /// The process ID of the notifying session.
     pub(super) process: i32,
     pub(super) channel: String,
     pub(super) payload: String,
-    /// Given back when the last listener has heard of it.
+    /// The notification's queue space, released when the last listener has received it.
     _room: Room,
 }
 
@@ -43,18 +43,18 @@ impl Drop for Room {
     }
 }
 
-/// What the sessions of an engine share.
+/// The LISTEN and NOTIFY state shared by all sessions of an engine.
 #[derive(Debug, Default)]
 pub struct Hub {
-    /// Who listens, by database, channel and session.
+    /// The listeners, by database OID and channel.
     listeners: Mutex<BTreeMap<(u32, String), Listeners>>,
-    /// Bytes of what was not heard by all.
+    /// The total bytes of notifications that some listener has not received yet.
     waiting: AtomicUsize,
-    /// Held from before a commit until what it notifies is delivered.
+    /// A lock held from before a commit until its notifications are delivered.
     order: Arc<tokio::sync::Mutex<()>>,
 }
 
-/// Of a channel, by session.
+/// The inboxes of a channel's listeners, by process ID.
 type Listeners = BTreeMap<i32, Arc<Inbox>>;
 
 #[derive(Debug, Default)]
@@ -63,20 +63,20 @@ struct Inbox {
     news: Notify,
 }
 
-/// What a transaction does when it commits.
+/// A LISTEN, UNLISTEN or NOTIFY action that takes effect at commit.
 #[derive(Debug)]
 enum Wish {
     Listen(String),
-    /// `None` for all.
+    /// UNLISTEN of one channel, or of all channels if `None`.
     Unlisten(Option<String>),
     Notify(String, String),
 }
 
-/// A session's part.
+/// A session's LISTEN and NOTIFY state.
 #[derive(Debug)]
 pub(super) struct Mailbox {
     hub: Arc<Hub>,
-    /// The OID of the session's: others hear nothing of it.
+    /// The OID of the session's database. Notifications do not cross databases.
     database: u32,
     process: i32,
     inbox: Arc<Inbox>,
@@ -100,12 +100,12 @@ impl Mailbox {
         Mailbox { hub, database, process, inbox, listens, wishes }
     }
 
-    /// Whether it listens to any channel.
+    /// Whether the session listens on any channel.
     pub(super) fn listens(&self) -> bool {
         !self.listens.lock().is_empty()
     }
 
-    /// Makes ready what the transaction notifies, before it commits; `None` when that is nothing.
+    /// Takes the commit order lock and reserves queue space for the transaction's notifications. Returns `None` if there are none.
     pub(super) async fn prepare(&self) -> SqlResult<Option<Outgoing>> {
         if !self.wishes.lock().iter().any(|wish| matches!(wish, Wish::Notify(..))) {
             return Ok(None);
@@ -114,7 +114,7 @@ impl Mailbox {
         let wishes = self.wishes.lock();
         let (mut seen, mut all) = (HashSet::new(), Vec::new());
         for wish in wishes.iter() {
-            // What is said twice is heard once.
+            // Duplicate notifications are delivered only once.
             if let Wish::Notify(channel, payload) = wish
                 && seen.insert((channel, payload))
             {
@@ -129,7 +129,7 @@ impl Mailbox {
         Ok(Some(Outgoing { all, _order: order }))
     }
 
-    /// The transaction has committed: what it wished is done.
+    /// Applies the transaction's pending actions after it has committed.
     pub(super) fn committed(&self, outgoing: Option<Outgoing>) {
         let wishes = std::mem::take(&mut *self.wishes.lock());
         if wishes.is_empty() {
@@ -159,12 +159,12 @@ impl Mailbox {
         }
     }
 
-    /// What it has not heard yet, in order.
+    /// Removes and returns the notifications received so far, in order.
     pub(super) fn take(&self) -> VecDeque<Arc<Notification>> {
         std::mem::take(&mut *self.inbox.waiting.lock())
     }
 
-    /// Resolves when there is something to hear.
+    /// Waits until the inbox has a notification.
     pub(super) async fn news(&self) {
         loop {
             let notified = self.inbox.news.notified();
@@ -235,7 +235,7 @@ impl Channels for Mailbox {
 
 fn full() -> SqlError {
     SqlError::new(sqlstate::PROGRAM_LIMIT, "too many notifications in the NOTIFY queue")
-        .hint("A session that listens does not read, or is in a long transaction: end it.")
+        .hint("A listening session is not reading its notifications or is in a long transaction. End that session.")
 }
 
 impl Hub {

@@ -1,5 +1,6 @@
-//! Reads on a replica that see what was written before: a statement waits until the commits are visible that the session's settings
-//! name. `sextant.read_after` holds for all, `sextant.acknowledged`, which a router sets, where `sextant.read_consistency` is `session`.
+//! Read consistency on replicas: a statement waits until the commits named by the session's settings are visible.
+//! `sextant.read_after` always applies. `sextant.acknowledged`, which a router sets, applies when `sextant.read_consistency` is
+//! `session`.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -12,17 +13,17 @@ use tokio::time::Instant;
 use super::{Session, Settings};
 use crate::wire::Wire;
 
-/// How long is waited where there is no `statement_timeout`: an LSN that never comes must not hold a session for ever.
+/// The wait limit when there is no `statement_timeout`, so that an LSN that is never reached cannot block a session forever.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// So long before the statement is cancelled it is told what it waited for.
+/// The wait ends this long before the statement timeout, so that the error can name what it waited for.
 const BEFORE_TIMEOUT: Duration = Duration::from_millis(2);
 
 /// Which commits the statements of a session wait for.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Consistency {
-    /// All up to here.
+    /// Wait for all commits up to this LSN.
     after: Lsn,
-    /// And all that were acknowledged before the statement came, whoever made them.
+    /// Whether to also wait for every session's commits that were acknowledged before the statement arrived.
     is_global: bool,
 }
 
@@ -47,7 +48,7 @@ impl Session {
         is_global && self.db.is_replica() || after > self.db.txns.pool().store().vdl()
     }
 
-    /// Waits until a statement of this kind sees what it is to see.
+    /// Waits until the required commits are visible, if a statement of this kind reads data.
     pub(super) async fn await_commits(&self, kind: &StatementKind, wire: &Wire) -> SqlResult<()> {
         match self.waits_for_commits() && reads(kind) {
             true => Box::pin(self.wait_for_commits(wire)).await,
@@ -76,7 +77,7 @@ impl Session {
         self.guard.run(wire, visible).await
     }
 
-    /// The newest commit that anybody was told of, by the word of the engine that writes.
+    /// Asks the writer for the LSN of the latest acknowledged commit.
     async fn newest_commit(&self, ends: Instant) -> SqlResult<Lsn> {
         let Some(others) = self.db.replication() else {
             return Err(SqlError::unsupported("sextant.read_consistency = global on this engine"));
@@ -85,7 +86,7 @@ impl Session {
             Ok(newest) => newest,
             Err(_) => Err(SqlError::new(
                 sqlstate::QUERY_CANCELED,
-                "canceling statement because the engine that writes did not say in time what is committed",
+                "canceling statement because the writer did not report its latest commit in time",
             )
             .hint("Read from the writer, or with another sextant.read_consistency.")),
         }

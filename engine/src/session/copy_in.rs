@@ -1,8 +1,7 @@
-//! COPY FROM STDIN: the session reads CopyData by itself until CopyDone or CopyFail.
+//! COPY FROM STDIN: the session reads CopyData messages until CopyDone or CopyFail.
 //!
-//! In the extended protocol a client may send Sync right after Execute, before its data (tokio-postgres does): Sync and
-//! Flush are ignored while data is expected. After an error here, the CopyData that is still under way is ignored by
-//! [`Session::handle`].
+//! In the extended protocol a client may send Sync right after Execute, before its data (tokio-postgres does), so Sync and Flush
+//! are ignored while data is expected. After an error, [`Session::handle`] ignores the CopyData messages that are still in flight.
 
 use std::pin::pin;
 
@@ -19,17 +18,17 @@ use super::{Failure, Session, violation};
 use crate::wire::frontend::{self, Frontend};
 use crate::wire::{Wire, WireError, backend};
 
-/// Characters of a line or value that an error shows.
+/// The maximum length of a line or value in an error's context, in bytes.
 const SHOWN: usize = 100;
 
-/// What a client sent while data was expected.
+/// A client message during COPY FROM STDIN.
 enum Piece {
     Data(Bytes),
     Done,
 }
 
 impl Session {
-    /// Runs COPY FROM STDIN; its command tag.
+    /// Runs COPY FROM STDIN and returns its command tag.
     pub(super) async fn copy_in(&mut self, spec: &CopySpec, wire: &mut Wire) -> Result<Tag, Failure> {
         let mut spec = spec.clone();
         spec.encoding.get_or_insert(self.derived.encoding);
@@ -74,7 +73,7 @@ impl Session {
         }
     }
 
-    /// The next message that matters.
+    /// Reads the next CopyData or CopyDone message, skipping Sync and Flush.
     async fn piece(&mut self, wire: &mut Wire) -> Result<Piece, Failure> {
         turn::give_way_often().await;
         self.guard.check()?;
@@ -102,23 +101,23 @@ fn failed(reason: &str) -> SqlError {
     SqlError::new(sqlstate::QUERY_CANCELED, format!("COPY from stdin failed: {reason}"))
 }
 
-/// Data on its way into a table.
+/// A loader that parses COPY data and inserts it into a table.
 trait Rows: Send {
     fn push(&mut self, data: &[u8]);
 
-    /// Puts the rows that are there as a whole into the table. `last`: no more data comes, and all of them are written.
+    /// Inserts the complete rows received so far. If `last` is set, no more data follows and all rows are flushed.
     fn put(&mut self, last: bool, txn: &mut Transaction) -> impl Future<Output = SqlResult<()>> + Send;
 
     fn into_sink(self) -> CopyIn;
 }
 
-/// Lines of text or CSV.
+/// The loader for the text and CSV formats.
 struct TextRows {
     format: Format,
     lines: Lines,
     fields: Fields,
     sink: CopyIn,
-    /// A header line comes first, and whether it has to name the columns.
+    /// `Some` while a header line is expected. It holds true if the header must match the column names.
     header: Option<bool>,
 }
 
@@ -153,7 +152,7 @@ impl TextRows {
         if last { self.sink.flush(txn).await } else { Ok(()) }
     }
 
-    /// Says where it went wrong, as PostgreSQL does.
+    /// Returns the error context (table, line and column) in PostgreSQL's format.
     fn context(&self) -> Option<String> {
         let (table, line) = (self.sink.table(), self.lines.number());
         Some(match self.sink.place() {
@@ -207,7 +206,7 @@ impl Rows for TextRows {
     }
 }
 
-/// HEADER MATCH.
+/// Checks the header line for HEADER MATCH.
 fn check_header(fields: &Fields, sink: &CopyIn) -> SqlResult<()> {
     let wrong = |message| Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, message));
     let (got, expected) = (fields.iter().len(), sink.columns().len());
@@ -226,10 +225,10 @@ fn check_header(fields: &Fields, sink: &CopyIn) -> SqlResult<()> {
     Ok(())
 }
 
-/// Rows in the binary format.
+/// The loader for the binary format.
 struct BinaryRows {
     reader: Binary,
-    /// The client's.
+    /// The client encoding.
     encoding: CopyEncoding,
     sink: CopyIn,
     row: u64,
@@ -272,7 +271,7 @@ impl BinaryRows {
                 format!("COPY {table}, line {row}, column {}", self.sink.columns()[n].name)
             }
             CopyPlace::Written(row) => format!("COPY {table}, line {row}"),
-            // Without a row it is the header that was wrong.
+            // Before the first row, the error is in the header and has no line number.
             CopyPlace::Row if row > 0 => format!("COPY {table}, line {row}"),
             CopyPlace::Row | CopyPlace::Statement => return None,
         })

@@ -1,4 +1,4 @@
-//! COPY TO STDOUT: rows of a plan as lines, or in the binary format.
+//! COPY TO STDOUT: writes a plan's rows in the text, CSV or binary format.
 
 use bytes::{BufMut, BytesMut};
 use sextant_sql::{Column, CopyEncoding, CopyFormat, CopySpec, StatementKind};
@@ -14,7 +14,7 @@ use super::{Failure, Session, metrics};
 use crate::wire::{Wire, backend};
 
 impl Session {
-    /// Runs COPY TO STDOUT; its command tag.
+    /// Runs COPY TO STDOUT and returns its command tag.
     pub(super) async fn copy_out(&mut self, portal: &mut Portal, wire: &mut Wire) -> Result<Tag, Failure> {
         let (StatementKind::CopyTo(mut spec), Some(plan)) = (portal.kind().clone(), portal.plan.clone())
         else {
@@ -65,9 +65,9 @@ struct Writer<'a> {
     encoding: CopyEncoding,
     is_binary: bool,
     columns: &'a [Column],
-    /// The columns whose values are quoted in any case.
+    /// For each column, whether FORCE_QUOTE applies.
     forced: Vec<bool>,
-    /// The binary header is still to be written: it shares a message with what comes first, as in PostgreSQL.
+    /// Whether the binary header is still to be written. As in PostgreSQL, it shares a message with the first row or the trailer.
     header_due: bool,
     line: String,
     bytes: Vec<u8>,
@@ -112,14 +112,14 @@ impl Writer<'_> {
         let is_alone = texts.len() == 1;
         let fields = texts.iter().zip(&self.forced).map(|(text, forced)| {
             let text = text.as_deref();
-            // Alone on its line it would be the end-of-data mark.
+            // Quote a lone `\.`, which would otherwise read as the end-of-data marker.
             (text, *forced || is_alone && text == Some("\\."))
         });
         self.format.write(fields, &mut self.line);
         self.send(out)
     }
 
-    /// Sends a line in a message of its own.
+    /// Sends the buffered line as one CopyData message.
     fn send(&mut self, out: &mut BytesMut) -> SqlResult<()> {
         if self.encoding == CopyEncoding::Utf8 {
             backend::message(out, b'd', |out| out.put_slice(self.line.as_bytes()));

@@ -1,9 +1,9 @@
-//! DECLARE, FETCH, MOVE and CLOSE: a cursor of SQL is a portal with a name that can be read in any direction.
+//! DECLARE, FETCH, MOVE and CLOSE. An SQL cursor is a named portal that can be read in both directions.
 //!
-//! The rows that it has passed are kept for those who go back: with SCROLL and WITH HOLD all of them, with NO SCROLL none, and where
-//! nothing is said as long as they fit `work_mem`.
+//! Rows already read are stored for backward fetches: all of them with SCROLL or WITH HOLD, none with NO SCROLL, and by default as
+//! long as they fit in `work_mem`.
 //!
-//! A cursor that a routine left open in the transaction becomes one of the session's at its first FETCH.
+//! A cursor that a routine left open in the transaction becomes a session cursor at its first FETCH.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -21,20 +21,20 @@ use super::run::{Ran, Tag};
 use super::{Failure, Session, codes, metrics};
 use crate::wire::Wire;
 
-/// See the module.
+/// The state of an SQL cursor.
 pub(super) struct Cursor {
     pub(super) options: CursorOptions,
-    /// It has all of its rows, and its transaction is committed.
+    /// Whether the cursor is materialized and its transaction has committed (WITH HOLD).
     pub(super) is_held: bool,
-    /// DECLARE, as it was written.
+    /// The text of the DECLARE statement.
     statement: Arc<str>,
     created: i64,
-    /// `None` when all rows have come.
+    /// The running query, or `None` once it has returned all rows.
     running: Option<Running>,
     rows: KeptRows,
-    /// The row that it is on, from 1; 0 before the first.
+    /// The 1-based number of the current row, or 0 before the first row.
     at: u64,
-    /// Where that row comes from.
+    /// The table rows that the current row comes from.
     places: Option<Vec<RowPlace>>,
 }
 
@@ -43,7 +43,7 @@ fn no_cursor(name: &str) -> SqlError {
 }
 
 impl Cursor {
-    /// As `pg_cursors` shows it.
+    /// Returns the cursor's row for `pg_cursors`.
     pub(super) fn info(&self, name: &str, portal: &Portal) -> CursorInfo {
         CursorInfo {
             name: name.to_owned(),
@@ -56,23 +56,23 @@ impl Cursor {
         }
     }
 
-    /// Behind the last row.
+    /// Returns the position after the last row.
     fn end(&self) -> u64 {
         self.rows.count() + 1
     }
 }
 
-/// What FETCH does with the rows that it comes by.
+/// The destination of the rows that FETCH or MOVE visits.
 struct Reader<'a> {
     portal: &'a Portal,
     formats: &'a Formats,
-    /// MOVE: they are passed over.
+    /// Whether rows are skipped (MOVE) instead of sent.
     is_move: bool,
     count: u64,
 }
 
 impl Session {
-    /// DECLARE: the query starts now, with the snapshot of now; its rows come with FETCH.
+    /// Executes DECLARE. The query starts now with the current snapshot, and FETCH retrieves its rows.
     pub(super) async fn declare(
         &mut self,
         (name, options): (&str, CursorOptions),
@@ -120,7 +120,7 @@ impl Session {
         Ok(Cow::Borrowed("DECLARE CURSOR"))
     }
 
-    /// The cursor of that name that a routine left open.
+    /// Takes over the cursor `name` that a routine left open, if there is one.
     fn of_routine(&mut self, name: &str) -> Option<Portal> {
         let left = sextant_sql::take_cursor(self.block.txn.as_mut()?, name)?;
         let running =
@@ -159,7 +159,7 @@ impl Session {
         }
     }
 
-    /// FETCH and MOVE.
+    /// Executes FETCH or MOVE.
     pub(super) async fn fetch(
         &mut self,
         (name, to, is_move): (&str, To, bool),
@@ -179,7 +179,7 @@ impl Session {
         let mut reader = Reader { portal: &portal, formats, is_move, count: 0 };
         let gone = self.go(&mut cursor, to, &mut reader, wire).await;
         let count = reader.count;
-        // One that failed is gone, also where a savepoint lets the block go on; but not the rows that are held.
+        // A failed cursor is closed, even if the block continues from a savepoint. Only a held cursor survives.
         if gone.is_ok() || cursor.is_held {
             portal.progress = Progress::Cursor(cursor);
             self.portals.put(name, portal);
@@ -189,7 +189,7 @@ impl Session {
         Ok(format!("{} {count}", if is_move { "MOVE" } else { "FETCH" }).into())
     }
 
-    /// Execute of a portal that is a cursor of SQL.
+    /// Handles an Execute message for a portal that is an SQL cursor.
     pub(super) async fn run_cursor(
         &mut self,
         portal: &mut Portal,
@@ -211,7 +211,7 @@ impl Session {
         })
     }
 
-    /// What a portal is as a cursor, taken out of it: one of the extended protocol becomes one.
+    /// Takes the cursor state out of a portal, converting an extended-protocol portal into a cursor if necessary.
     async fn as_cursor(&mut self, portal: &mut Portal, wire: &Wire) -> Result<Box<Cursor>, Failure> {
         let running = match std::mem::replace(&mut portal.progress, Progress::Done) {
             Progress::Cursor(cursor) => return Ok(cursor),
@@ -230,7 +230,7 @@ impl Session {
         let text = portal.statement.parsed.as_ref().map_or_else(|| "".into(), |parsed| parsed.text.clone());
         let mut cursor = self.cursor(options, text, running);
         if let Some(running) = &mut cursor.running {
-            // What was sent already is behind it.
+            // Position the cursor after the rows that were already sent.
             cursor.at = running.next as u64;
             let batch = std::mem::take(&mut running.batch);
             if !batch.is_empty() {
@@ -282,7 +282,7 @@ impl Session {
         Ok(())
     }
 
-    /// Forward by so many rows, or to the end.
+    /// Moves forward by `count` rows, or to the end.
     async fn on(
         &mut self,
         cursor: &mut Cursor,
@@ -300,7 +300,7 @@ impl Session {
         Ok(())
     }
 
-    /// Backward by so many rows, or to the start.
+    /// Moves backward by `count` rows, or to the start.
     async fn back(
         &mut self,
         cursor: &mut Cursor,
@@ -320,7 +320,7 @@ impl Session {
         Ok(())
     }
 
-    /// To a row by its number: behind the last if there are fewer.
+    /// Moves to row `target`, or after the last row if there are fewer.
     async fn jump(
         &mut self,
         cursor: &mut Cursor,
@@ -336,7 +336,7 @@ impl Session {
         Ok(())
     }
 
-    /// Gives a row by its number to who reads; false when there is none.
+    /// Passes row `n` (1-based) to `reader`. Returns false if there is no such row.
     async fn read(
         &mut self,
         cursor: &mut Cursor,
@@ -370,7 +370,7 @@ impl Session {
         rows::write(&mut wire.out, &row[..columns.len()], columns, reader.formats, how)
     }
 
-    /// Lets the next rows come; false when there are no more.
+    /// Pulls the next batch of rows from the query. Returns false if there are no more.
     async fn draw(&mut self, cursor: &mut Cursor, wire: &Wire) -> SqlResult<bool> {
         let Some(running) = &mut cursor.running else { return Ok(false) };
         if !self.pull(running, wire).await? {
@@ -381,7 +381,7 @@ impl Session {
         Ok(true)
     }
 
-    /// COMMIT: cursors WITH HOLD take all rows that are still to come.
+    /// Materializes the remaining rows of WITH HOLD cursors before COMMIT.
     pub(super) async fn hold_cursors(&mut self, wire: &Wire) -> SqlResult<()> {
         for name in self.portals.to_hold() {
             let mut portal = self.portals.take(&name)?;
@@ -395,7 +395,7 @@ impl Session {
         Ok(())
     }
 
-    /// CLOSE.
+    /// Executes CLOSE.
     pub(super) fn close_cursor(&mut self, name: Option<&str>) -> SqlResult<Tag> {
         match name {
             None => {

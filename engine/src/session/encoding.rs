@@ -1,7 +1,8 @@
-//! `client_encoding`: what comes from a client is made UTF-8 before it is read, and what goes to it leaves in its encoding.
+//! Implements `client_encoding`: converts client input to UTF-8, and output to the client's encoding.
 //!
-//! Values are converted one by one, the text inside binary values too ([`super::binary_text`]). The other messages are strings and
-//! numbers, and are converted as they leave. A value with a character that the encoding lacks is an error, in a message it is a `?`.
+//! Values are converted one by one, including the text inside binary values ([`super::binary_text`]). Other messages consist of
+//! strings and numbers, and are converted when they are sent. A character that the encoding lacks is an error in a value, and
+//! becomes `?` in other messages.
 
 use std::borrow::Cow;
 
@@ -13,7 +14,7 @@ use super::binary_text::convert;
 use super::copy::encoding::{Decoder, encode, utf8};
 use crate::wire::{Frame, backend};
 
-/// Text that a client sent.
+/// Converts client text to UTF-8.
 pub(super) fn decode(bytes: &[u8], encoding: CopyEncoding) -> SqlResult<Cow<'_, str>> {
     if let Ok(text) = std::str::from_utf8(bytes)
         && (encoding == CopyEncoding::Utf8 || text.is_ascii())
@@ -27,7 +28,7 @@ pub(super) fn decode(bytes: &[u8], encoding: CopyEncoding) -> SqlResult<Cow<'_, 
     Ok(Cow::Owned(text))
 }
 
-/// A message with the text of its statement in UTF-8.
+/// Converts the statement text of a Query or Parse message to UTF-8.
 pub(super) fn decode_frame(frame: Frame, encoding: CopyEncoding) -> SqlResult<Frame> {
     if encoding == CopyEncoding::Utf8 || frame.body.is_ascii() {
         return Ok(frame);
@@ -49,7 +50,7 @@ pub(super) fn decode_frame(frame: Frame, encoding: CopyEncoding) -> SqlResult<Fr
     Ok(Frame { tag: frame.tag, body: Bytes::from(parts.concat()) })
 }
 
-/// A value that a client sent, with its text in UTF-8.
+/// Converts the text in a client's value to UTF-8.
 pub(super) fn decode_value(
     bytes: &[u8],
     is_binary: bool,
@@ -109,14 +110,14 @@ pub(super) fn try_message(
     result.inspect_err(|_| out.truncate(start))
 }
 
-/// Appends messages as they are to leave. Rows and COPY data are already as the client wants them.
+/// Appends `messages`, converted to the client's encoding. Rows and COPY data are already converted and are copied unchanged.
 pub(super) fn encode_messages(messages: &[u8], encoding: CopyEncoding, out: &mut BytesMut) {
     let mut rest = messages;
     while let Some((head, _)) = rest.split_first_chunk::<5>() {
         let len = 1 + u32::from_be_bytes([head[1], head[2], head[3], head[4]]) as usize;
         let (message, behind) = rest.split_at(len.min(rest.len()));
         rest = behind;
-        // What stands between strings: numbers that are copied.
+        // The number of non-text bytes before the first string and after each string, which are copied unchanged.
         let (before, after) = match head[0] {
             b'E' | b'N' | b'C' | b'S' => (0, 0),
             b'A' => (4, 0),

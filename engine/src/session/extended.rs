@@ -1,5 +1,5 @@
-//! The extended query protocol: Parse, Bind, Describe, Execute, Close, and Sync, which ends the implicit transaction.
-//! Nothing is sent here; Sync and Flush do.
+//! The extended query protocol: Parse, Bind, Describe, Execute, Close, and Sync, which ends the implicit transaction. Responses
+//! are buffered until Sync or Flush.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -19,7 +19,7 @@ use crate::wire::frontend::{Bind, Frontend, Target};
 use crate::wire::{Wire, backend};
 
 impl Session {
-    /// A message of the extended protocol, other than Sync and Flush.
+    /// Handles an extended-protocol message other than Sync and Flush.
     pub(super) async fn extended(&mut self, message: Frontend<'_>, wire: &mut Wire) -> Result<(), Failure> {
         match message {
             Frontend::Parse { name, sql, types } => self.parse(name, sql, types.iter().collect(), wire).await,
@@ -44,7 +44,7 @@ impl Session {
         }
     }
 
-    /// Sync: the end of a pipeline.
+    /// Handles Sync, which ends a pipeline.
     pub(super) async fn sync(&mut self, wire: &mut Wire) -> Result<(), Failure> {
         // The client may have paused for longer than the last statement's timeout.
         self.start_clock();
@@ -90,7 +90,7 @@ impl Session {
         self.activity.runs(&one.text);
         let statement = self.statement_of(one, declared).await?;
         if statement.plan.is_some() {
-            // A client that parses the same text for every execution (pgbench -M extended, ORMs) pays once.
+            // Cache the plan for clients that parse the same text for every execution (pgbench -M extended, ORMs).
             self.plans.put(text, &statement);
         }
         Ok(statement)
@@ -116,8 +116,8 @@ impl Session {
         Ok(())
     }
 
-    /// The statement with a plan that fits the catalog and the settings of now. A client knows the columns it was told: they must not
-    /// change.
+    /// Returns the statement, replanned if the catalog or the settings have changed. The result columns must stay the same,
+    /// because the client already knows them.
     pub(super) async fn fresh(
         &mut self,
         name: &str,
@@ -129,7 +129,7 @@ impl Session {
         if !self.is_stale(plan) {
             return Ok(statement);
         }
-        // Parameters keep the types that the client knows.
+        // The parameters keep the types that were reported to the client.
         let types: Vec<u32> = plan.parameters.iter().map(|ty| ty.oid).collect();
         let newer = Box::pin(self.plan(parsed, &types)).await?;
         plan.check_successor(&newer)?;
@@ -187,7 +187,7 @@ impl Session {
                 Ran::Done(Box::pin(self.steer(&portal, false, wire)).await?)
             }
         };
-        // COMMIT and ROLLBACK end the portals, this one too.
+        // COMMIT and ROLLBACK close all portals, including this one.
         if self.block.state != State::Idle {
             self.portals.put(name, portal);
         }
@@ -199,7 +199,7 @@ impl Session {
     }
 }
 
-/// The parameter values of a Bind message.
+/// Decodes the parameter values of a Bind message.
 pub(super) fn parameters(
     bind: &Bind<'_>,
     statement: &Statement,

@@ -1,4 +1,4 @@
-//! The FunctionCall message: one function by its OID. It runs as the SELECT that calls it.
+//! The FunctionCall (fast path) message, which calls a function by OID. It runs as the equivalent SELECT.
 
 use std::sync::Arc;
 

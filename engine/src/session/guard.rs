@@ -1,10 +1,11 @@
-//! What ends a statement before it is done: its timeout, a cancellation, the engine's end, a client that has gone.
+//! Interrupts a statement on timeout, cancellation, engine shutdown or client disconnect.
 //!
-//! Stopping drops the statement's future where it waits. Work that never waits gives way every millisecond
-//! ([`sextant_tables::turn`]), so a stop takes effect wherever a statement is.
+//! A statement is stopped by dropping its future at an await point. CPU-bound work yields every millisecond
+//! ([`sextant_tables::turn`]), so a statement can be stopped anywhere.
 //!
-//! What must hold: a commit is reported truthfully. Before its record is in the log it is rolled back and reported as failed. Afterwards
-//! the session waits a little for it to become durable and reports success; if it does not, the outcome is unknown (08007).
+//! Invariants: a commit's outcome is reported truthfully. If its record is not in the log yet, it is rolled back and reported as
+//! failed. Otherwise the session waits briefly for it to become durable and reports success, or reports an unknown outcome
+//! (08007).
 
 use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
@@ -28,20 +29,20 @@ const COMMIT_GRACE: Duration = Duration::from_secs(1);
 /// What a stopped statement does once the commit that it was waiting for is durable.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum AfterCommit {
-    /// It stops: the commit was one of a procedure, which has more to do.
+    /// The statement stops, because the commit was inside a procedure that has more work to do.
     Stop,
-    /// It returns its result, if that needs no other wait.
+    /// The statement returns its result, if it can do so without waiting again.
     Finish,
 }
 
-/// See the module. One for each session.
+/// A session's statement timeout and interrupt handling.
 pub(super) struct Guard {
     interrupt: Arc<Interrupt>,
     /// The log that commits go to.
     store: Arc<dyn LogStore>,
-    /// When the statement that runs must be over.
+    /// The deadline of the running statement.
     deadline: Option<Instant>,
-    /// How often it is looked whether the client of a long statement is still there.
+    /// The interval for checking that the client is still connected during a long statement.
     client_check: Option<Duration>,
 }
 
@@ -50,28 +51,28 @@ impl Guard {
         Guard { interrupt, store, deadline: None, client_check: None }
     }
 
-    /// A message is about to be handled: a cancellation that came before it is forgotten.
+    /// Discards a cancel request that arrived before the current message.
     pub(super) fn forget_cancel(&self) {
         self.interrupt.clear_cancel();
     }
 
-    /// A statement begins, which may take so long.
+    /// Starts the timeout `limit` for a new statement.
     pub(super) fn start(&mut self, limit: Option<Duration>, client_check: Option<Duration>) {
         self.deadline = limit.map(|limit| Instant::now() + limit);
         self.client_check = client_check;
     }
 
-    /// When the statement that runs must be over.
+    /// Returns the deadline of the running statement.
     pub(super) fn deadline(&self) -> Option<Instant> {
         self.deadline
     }
 
-    /// Why the session must end, if it must.
+    /// Returns the reason why the session must end, if any.
     pub(super) fn ended(&self) -> Option<End> {
         self.interrupt.ended()
     }
 
-    /// Whether the statement may go on.
+    /// Returns an error if the statement was interrupted or has timed out.
     pub(super) fn check(&self) -> SqlResult<()> {
         match self.interrupt.stopped() {
             Some(error) => Err(error),
@@ -80,8 +81,8 @@ impl Guard {
         }
     }
 
-    /// Waits for a part of the statement, unless something stops it. Work that never waits is not slowed down, and is not
-    /// moved: the state of an executor is large.
+    /// Awaits part of a statement unless it is interrupted. Work that completes without waiting has no overhead. The future is
+    /// passed pinned, because executor state is too large to move.
     pub(super) async fn run<T>(
         &self,
         client: &Wire,
@@ -90,7 +91,7 @@ impl Guard {
         self.run_beside(Some(client), work, AfterCommit::Stop).await
     }
 
-    /// The same for a statement that ends with the commit of a transaction of its own, such as CREATE DATABASE.
+    /// Like `run`, but for a statement that ends by committing its own transaction, such as CREATE DATABASE.
     pub(super) async fn run_to_commit<T>(
         &self,
         client: &Wire,
@@ -99,7 +100,7 @@ impl Guard {
         self.run_beside(Some(client), work, AfterCommit::Finish).await
     }
 
-    /// The same for work that is short, or hears of the client's end by itself.
+    /// Like `run`, but without checking the connection, for work that is short or detects a disconnect itself.
     pub(super) async fn run_alone<T>(
         &self,
         work: Pin<&mut impl Future<Output = SqlResult<T>>>,
@@ -113,7 +114,7 @@ impl Guard {
         mut work: Pin<&mut impl Future<Output = SqlResult<T>>>,
         after: AfterCommit,
     ) -> SqlResult<T> {
-        // Most is done at once, and nothing has to listen for what stops it.
+        // Most work completes on the first poll, so the interrupt future is created lazily.
         let mut stopped = None;
         let ran = poll_fn(|cx| {
             let (poll, commit) = poll_noting_commit(work.as_mut(), cx);
@@ -159,7 +160,7 @@ impl Guard {
         }
     }
 
-    /// Commits, and waits until that is durable. The LSN of the commit; zero when nothing was written.
+    /// Commits and waits for durability. Returns the commit LSN, or zero if nothing was written.
     pub(super) async fn commit(&self, client: &Wire, txn: Transaction) -> SqlResult<Lsn> {
         if let Some(end) = self.ended().filter(|end| !end.lets_finish()) {
             return Err(end.error());
@@ -168,8 +169,8 @@ impl Guard {
         self.run_to_commit(client, work).await
     }
 
-    /// Sends the write buffer if it is long. A client that does not read holds its statement back; only the engine's end breaks
-    /// that wait, as in PostgreSQL.
+    /// Flushes the write buffer if it is full. As in PostgreSQL, a client that does not read blocks its statement, and only a
+    /// forced termination interrupts that wait.
     pub(super) async fn send_if_full(&self, wire: &mut Wire) -> Result<(), super::Failure> {
         if !wire.is_full() {
             return Ok(());
@@ -181,8 +182,8 @@ impl Guard {
         }
     }
 
-    /// Resolves when the statement must stop. To be polled outside of the task's budget of operations, which the work next to it
-    /// may have used up.
+    /// Waits until the statement must stop. Must be polled outside the task's cooperative budget, which the statement may have
+    /// exhausted.
     async fn stopped(&self, client: Option<&Wire>) -> SqlError {
         loop {
             let look = client.and(self.client_check).map(|every| Instant::now() + every);

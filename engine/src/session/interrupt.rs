@@ -1,7 +1,7 @@
-//! How a session is stopped from outside: a CancelRequest, the engine's end, the loss of the volume, a client that has gone.
+//! Signals that stop a session from outside: a CancelRequest, engine shutdown, loss of the volume, or a client disconnect.
 //!
-//! A request for cancellation that arrives while nothing runs is forgotten, as PostgreSQL does: the next statement
-//! clears it. An end is never forgotten. [`super::guard`] stops the statement that runs.
+//! As in PostgreSQL, a cancel request that arrives while the session is idle is discarded by the next statement. A termination
+//! request is never discarded. [`super::guard`] stops the running statement.
 
 use std::sync::atomic::{AtomicU8, Ordering};
 
@@ -19,37 +19,37 @@ const HAND_OVER: u8 = 32;
 const TERMINATE: u8 = 64;
 const LEAVE: u8 = 128;
 
-/// Where an error comes from that ends a session with its engine. By this a router knows that the session may go on elsewhere, and that
-/// what it has asked and was not answered did not happen.
+/// The routine field of errors that end a session because its engine stops. It tells a router that the session can continue
+/// elsewhere and that unanswered requests had no effect.
 const ENGINE_ENDS: &str = "EngineEnds";
 
 /// Why a session must end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum End {
-    /// Another engine is to write. A transaction that is open may be committed, and none begins.
+    /// A switchover is in progress. An open transaction may commit, but no new one starts.
     HandOver,
-    /// The engine, a replica, leaves. A transaction that is open may go on, and none begins.
+    /// This replica is shutting down. An open transaction may continue, but no new one starts.
     Leave,
-    /// The engine stops. While a statement runs it may finish.
+    /// The engine is shutting down. A running statement may finish.
     Drain,
-    /// The engine stops now.
+    /// The engine is stopping immediately.
     Stop,
-    /// The volume is lost to this engine: nothing can be committed any more.
+    /// This engine has lost the volume and can no longer commit.
     Lost,
     /// The client closed its connection while its statement ran.
     Gone,
-    /// Somebody wants this very session to end.
+    /// This particular session was terminated on request.
     Terminate,
 }
 
 impl End {
-    /// Whether the statement that runs may finish.
+    /// Whether the running statement may finish.
     #[must_use]
     pub fn lets_finish(self) -> bool {
         matches!(self, End::Drain | End::Leave | End::HandOver)
     }
 
-    /// What the client is told.
+    /// Returns the error to send to the client.
     #[must_use]
     pub fn error(self) -> SqlError {
         match self {
@@ -74,7 +74,7 @@ impl End {
     }
 }
 
-/// See the module. Shared between a session and whoever may stop it.
+/// A session's pending cancel and termination signals, shared with the tasks that may stop it.
 #[derive(Debug, Default)]
 pub struct Interrupt {
     state: AtomicU8,
@@ -87,7 +87,7 @@ impl Interrupt {
         self.notify.notify_waiters();
     }
 
-    /// Cancels what runs now.
+    /// Cancels the running statement.
     pub fn cancel(&self) {
         self.raise(CANCEL);
     }
@@ -105,15 +105,15 @@ impl Interrupt {
         });
     }
 
-    /// Something new is about to run: forgets an old cancellation.
+    /// Discards a pending cancel request before a new statement starts.
     pub fn clear_cancel(&self) {
-        // A load is cheaper than a write, and there is next to never something to clear.
+        // Load first, because that is cheaper than a write and the flag is almost never set.
         if self.state.load(Ordering::Relaxed) & CANCEL != 0 {
             self.state.fetch_and(!CANCEL, Ordering::AcqRel);
         }
     }
 
-    /// Why the session must end, if it must; asked while nothing runs.
+    /// Returns the reason why an idle session must end, if any.
     #[must_use]
     pub fn ended(&self) -> Option<End> {
         let state = self.state.load(Ordering::Acquire);
@@ -129,13 +129,13 @@ impl Interrupt {
         ends.into_iter().find(|(flag, _)| state & flag != 0).map(|(_, end)| end)
     }
 
-    /// The same for a session that is between two statements: inside a transaction block it may go on where that is let to end.
+    /// Like [`Interrupt::ended`], but lets a transaction block continue during a switchover or a replica's shutdown.
     #[must_use]
     pub fn ended_between(&self, in_block: bool) -> Option<End> {
         self.ended().filter(|end| !(in_block && matches!(end, End::HandOver | End::Leave)))
     }
 
-    /// Why a running statement must stop, if it must.
+    /// Returns the error with which a running statement must stop, if any.
     #[must_use]
     pub fn stopped(&self) -> Option<SqlError> {
         match self.state.load(Ordering::Acquire) & !(DRAIN | HAND_OVER | LEAVE) {
@@ -160,17 +160,17 @@ impl Interrupt {
         }
     }
 
-    /// Resolves when a running statement must stop.
+    /// Waits until a running statement must stop.
     pub async fn wait_stopped(&self) -> SqlError {
         self.until(|| self.stopped()).await
     }
 
-    /// Resolves when an idle session must end: [`Interrupt::ended_between`].
+    /// Waits until an idle session must end, according to [`Interrupt::ended_between`].
     pub async fn wait_ended(&self, in_block: bool) -> End {
         self.until(|| self.ended_between(in_block)).await
     }
 
-    /// Resolves when the session must end whatever it does.
+    /// Waits until the session must end even in the middle of a statement.
     pub async fn wait_forced(&self) -> End {
         self.until(|| self.ended().filter(|end| !end.lets_finish())).await
     }

@@ -1,4 +1,4 @@
-//! What the sessions count. Every name starts with `sextant_sql_`.
+//! Session metrics. Every name starts with `sextant_sql_`.
 
 use std::sync::LazyLock;
 
@@ -8,7 +8,7 @@ use prometheus::{
 };
 use sextant_sql::StatementKind;
 
-/// 20 microseconds to about 10 seconds, each twice the one before.
+/// Registers a latency histogram with buckets that double from 20 microseconds to about 10 seconds.
 fn latency(name: &str, help: &str) -> Histogram {
     let buckets = (0..20).map(|n| 0.000_02 * f64::from(1u32 << n)).collect();
     register_histogram!(HistogramOpts::new(name, help).buckets(buckets)).expect("registered once")
@@ -41,7 +41,7 @@ kinds! {
     OTHER = "other";
 }
 
-/// Shows everything that is counted here from the start, on a standby too.
+/// Registers the metrics, so that they are exported from startup, even on a standby.
 pub(crate) fn register() {
     for kind in [&QUERY, &INSERT, &UPDATE, &DELETE, &COPY, &DDL, &BLOCK, &OTHER] {
         LazyLock::force(kind);
@@ -52,7 +52,7 @@ pub(crate) fn register() {
     for count in [&ROWS, &PLANS_REUSED, &PLANS_MADE] {
         LazyLock::force(count);
     }
-    // Serialization failures and deadlocks; other classes when they come.
+    // Class 40 (serialization failures and deadlocks) is always exported. Other classes appear when they first occur.
     ERRORS.with_label_values(&["40"]);
 }
 
@@ -71,22 +71,22 @@ pub(crate) fn statement(kind: &StatementKind) {
     counter.inc();
 }
 
-/// Errors told to clients.
+/// Errors sent to clients, by SQLSTATE class.
 static ERRORS: LazyLock<IntCounterVec> = LazyLock::new(|| {
     let opts =
         Opts::new("sextant_sql_errors_total", "Errors sent to clients, by the class of their SQLSTATE");
     register_int_counter_vec!(opts, &["class"]).expect("registered once")
 });
 
-/// From a simple query's arrival to its answer, commit included.
+/// The latency of a simple query, including its commit.
 pub(crate) static SIMPLE: LazyLock<Histogram> =
     LazyLock::new(|| latency("sextant_sql_simple_seconds", "A simple query, from its arrival to its answer"));
 
-/// One Execute message, without the commit at Sync.
+/// The latency of one Execute message, excluding the commit at Sync.
 pub(crate) static EXTENDED: LazyLock<Histogram> =
     LazyLock::new(|| latency("sextant_sql_execute_seconds", "One Execute of the extended protocol"));
 
-/// The wait for a commit LSN at or below the VDL.
+/// The time that a commit waits for the VDL to reach its LSN.
 pub(crate) static COMMIT: LazyLock<Histogram> = LazyLock::new(|| {
     latency(
         "sextant_sql_commit_seconds",
@@ -94,20 +94,19 @@ pub(crate) static COMMIT: LazyLock<Histogram> = LazyLock::new(|| {
     )
 });
 
-/// Rows sent.
 pub(crate) static ROWS: LazyLock<IntCounter> =
     LazyLock::new(|| counter("sextant_sql_rows_sent_total", "Rows sent to clients"));
 
-/// Plans found by their text in the cache of a session.
+/// Hits in the sessions' plan caches.
 pub(crate) static PLANS_REUSED: LazyLock<IntCounter> = LazyLock::new(|| {
-    counter("sextant_sql_plans_reused_total", "Statements whose plan was kept by their text")
+    counter("sextant_sql_plans_reused_total", "Statements that reused a cached plan")
 });
 
-/// Plans made.
+/// The number of statements planned.
 pub(crate) static PLANS_MADE: LazyLock<IntCounter> =
     LazyLock::new(|| counter("sextant_sql_plans_made_total", "Statements parsed and planned"));
 
-/// Counts an error told to a client.
+/// Counts an error sent to a client.
 pub(crate) fn error(sqlstate: &str) {
     ERRORS.with_label_values(&[sqlstate.get(..2).unwrap_or("XX")]).inc();
 }

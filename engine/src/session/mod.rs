@@ -1,27 +1,27 @@
-//! A client session: the transaction block, prepared statements, portals, settings, COPY.
+//! A client session: the transaction block, prepared statements, portals, settings and COPY.
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | [`Session`] (here) | one message in, its answer into the write buffer |
-//! | `block`, `savepoint` | the transaction block: idle, implicit, open, failed; its savepoints |
+//! | [`Session`] (here) | handles one message and buffers the response |
+//! | `block`, `savepoint` | the transaction block and its savepoints |
 //! | `simple`, `extended` | the two query protocols |
-//! | `function_call` | functions by their OIDs |
-//! | `portal`, `run`, `rows` | a statement with its parameters, running it, writing its rows |
-//! | `steer`, `cursors`, `settings` | statements about the session itself |
+//! | `function_call` | fast-path function calls by OID |
+//! | `portal`, `run`, `rows` | binds and runs statements, and writes their rows |
+//! | `steer`, `cursors`, `settings` | utility statements, cursors and settings |
 //! | `copy_in`, `copy_out`, `copy` | COPY |
 //! | `channels` | LISTEN and NOTIFY |
-//! | `encoding`, `binary_text` | clients that do not speak UTF-8 |
-//! | `plans` | plans by the text of their statement |
+//! | `encoding`, `binary_text` | client encodings other than UTF-8 |
+//! | `plans` | the plan cache, keyed by statement text |
 //! | `guard`, `interrupt` | timeouts and cancellation |
 //! | `report`, `codes`, `metrics` | errors, SQLSTATEs, counters |
-//! | `slow`, `audit` | the log of slow statements; who hears of changes |
-//! | `consistency` | statements of a replica that wait for commits |
-//! | `travel` | sessions that see the database as it was |
-//! | `routed` | what a router is told, to move the session to another engine |
+//! | `slow`, `audit` | the slow statement log and auditing |
+//! | `consistency` | waits for commits before reading on a replica |
+//! | `travel` | time travel (`sextant.as_of`) |
+//! | `routed` | reports session state to a router, so that it can move the session |
 //!
-//! What must hold: ReadyForQuery says the truth about the block; a commit is answered only when it is durable at a write
-//! quorum, or with an error that says the outcome is unknown; after an error in the extended protocol everything is
-//! skipped up to Sync; nothing is collected that can be streamed.
+//! Invariants: ReadyForQuery reports the true transaction status. A commit is answered only when it is durable on a write quorum,
+//! or with an error that says its outcome is unknown. After an error in the extended protocol, messages are skipped until Sync.
+//! Data that can be streamed is never buffered in full.
 
 mod audit;
 mod binary_text;
@@ -82,24 +82,24 @@ use run::Derived;
 use slow::{Part, Stopwatch};
 use travel::Travel;
 
-/// How long the end of a session waits for its temporary tables to go.
+/// How long a closing session waits for its temporary tables to be dropped.
 const TEMPORARY: Duration = Duration::from_secs(5);
 
-/// Whether the connection goes on.
+/// Whether the connection continues after a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Flow {
     /// Wait for the next message.
     Continue,
-    /// The client said goodbye.
+    /// The client sent Terminate.
     End,
 }
 
-/// See the module.
+/// The state of one client session.
 pub struct Session {
     db: Arc<Database>,
     context: SessionContext,
     settings: Arc<SharedSettings>,
-    /// The generation of the settings that `context` was made from.
+    /// The settings generation that `context` reflects.
     settings_in_context: u64,
     guard: Guard,
     block: Block,
@@ -108,21 +108,21 @@ pub struct Session {
     portals: Portals,
     plans: Plans,
     mailbox: Arc<Mailbox>,
-    /// After an error in the extended protocol: skip to Sync.
+    /// Whether messages are being skipped until Sync, after an error in the extended protocol.
     skipping: bool,
-    /// Where it says what it runs.
+    /// The session's pg_stat_activity record.
     activity: Arc<Activity>,
     stopwatch: Stopwatch,
-    /// Whether it is in the present.
+    /// The time travel state (`sextant.as_of`).
     travel: Travel,
-    /// For a session that a router asks about.
+    /// The state last reported to a router, if one requested reports.
     routed: Option<Box<Routed>>,
-    /// The client has begun something of the extended protocol, and Sync is to come.
+    /// Whether an extended-protocol sequence has started and awaits its Sync.
     in_cycle: bool,
 }
 
 impl Session {
-    /// A session of `user` in `database`, known to the client as `process`.
+    /// Creates a session for `user` in `database`, with the process ID `process`.
     #[must_use]
     pub fn new(
         db: Arc<Database>,
@@ -141,7 +141,7 @@ impl Session {
         let settings = Arc::<SharedSettings>::default();
         settings.lock().fix("session_authorization", user);
         if db.is_replica() {
-            // By this clients tell a replica from the writer.
+            // Clients use this setting to distinguish a replica from the writer.
             settings.lock().fix("in_hot_standby", "on");
         }
         context.set_settings(settings.clone());
@@ -169,20 +169,20 @@ impl Session {
         }
     }
 
-    /// Says where the client came to.
+    /// Records the server address that the client connected to.
     pub fn came_to(&mut self, server: Option<SocketAddr>) {
         self.context.change(|session| session.server = server);
     }
 
-    /// Says what a setting of the server is.
+    /// Sets a server-defined setting, such as `ssl`.
     pub fn fix(&mut self, name: &str, value: &str) {
         self.settings.lock().fix(name, value);
     }
 
-    /// Makes it the session of who logged in, with the settings that were made for that role.
+    /// Assigns the authenticated role to the session and applies that role's settings.
     ///
     /// # Errors
-    /// 28000 for a role that may have no sessions.
+    /// 28000 if the role may not log in.
     pub fn enter(&mut self, login: &Login) -> SqlResult<()> {
         login.admit()?;
         sextant_sql::may_connect(&self.db, login.role)?;
@@ -193,15 +193,15 @@ impl Session {
         settings.fix("is_superuser", if login.superuser { "on" } else { "off" });
         drop(settings);
         for (name, value) in &login.settings {
-            // What was allowed when it was set may not be now: the session begins without it.
+            // A stored setting may have become invalid. The session then starts without it.
             if let Err(error) = self.start_with(name, value) {
-                tracing::warn!(role = login.name, setting = name, %error, "a role's setting was passed over");
+                tracing::warn!(role = login.name, setting = name, %error, "ignoring an invalid role setting");
             }
         }
         Ok(())
     }
 
-    /// Says from now on what it runs.
+    /// Sets the record in which the session publishes its activity.
     pub fn show_in(&mut self, activity: Arc<Activity>) {
         if let Some(locks) = self.context.shared_locks() {
             activity.belongs_to(locks.owner());
@@ -209,45 +209,45 @@ impl Session {
         self.activity = activity;
     }
 
-    /// Says who hears of what it changes in the catalog.
+    /// Sets the audit trail for the session's catalog changes.
     pub fn note_to(&mut self, trail: Arc<dyn AuditTrail>) {
         self.context.set_audit(trail);
     }
 
-    /// Lets it see the sessions beside it.
+    /// Gives the session access to the engine's other sessions.
     pub fn join(&mut self, sessions: Arc<dyn Sessions>) {
         self.context.set_sessions(sessions);
     }
 
-    /// How many locks its transaction block holds; `None` outside of one.
+    /// Returns the number of locks that the transaction block holds, or `None` outside a block.
     #[must_use]
     pub fn locks_in_block(&self) -> Option<usize> {
         let locks = || self.block.txn.as_ref().map_or(0, Transaction::locks_taken);
         self.block.is_explicit().then(locks)
     }
 
-    /// Whether the client is in the midst of something: a transaction block, or messages that one Sync ends.
+    /// Whether the session is in a transaction block or in an extended-protocol sequence that awaits Sync.
     #[must_use]
     pub fn is_amid(&self) -> bool {
         self.block.is_explicit() || self.in_cycle
     }
 
-    /// Whether a message only asks for ReadyForQuery. It is answered even if the session must end, because drivers take a COMMIT for
-    /// failed until they get that.
+    /// Whether a message is a Sync that only requests ReadyForQuery. It is answered even if the session must end, because drivers
+    /// treat a COMMIT as failed until they receive ReadyForQuery.
     pub(crate) fn is_bare_sync(&self, frame: &Frame) -> bool {
         frame.tag == b'S' && self.in_cycle && self.block.txn.is_none()
     }
 
-    /// Takes a setting of the startup packet.
+    /// Applies a setting from the startup packet.
     ///
     /// # Errors
-    /// 42704, 22023, 55P02: the session is refused.
+    /// 42704, 22023 or 55P02, in which case the session is refused.
     pub fn start_with(&mut self, name: &str, value: &str) -> SqlResult<()> {
         self.ask_for_role(name, value)?;
         self.settings.lock().start_with(name, value)
     }
 
-    /// Finds out whether the session may be the role that a setting is to name.
+    /// If `setting` selects a role, checks that the session may assume that role.
     fn ask_for_role(&mut self, setting: &str, value: &str) -> SqlResult<()> {
         let txn = self.block.txn.as_mut();
         if let Some(identity) = sextant_sql::identity(&self.db, &self.context, txn, setting, value)? {
@@ -256,14 +256,14 @@ impl Session {
         Ok(())
     }
 
-    /// What follows the authentication: the reported settings, and the first ReadyForQuery.
+    /// Writes the messages that follow authentication: the reported settings and the first ReadyForQuery.
     pub fn greet(&mut self, out: &mut BytesMut) {
         self.refresh();
         self.ask_routed();
         self.ready(out);
     }
 
-    /// How long the client may be idle now; only inside a transaction block is there a limit.
+    /// Returns the current idle timeout. There is one only inside a transaction block.
     #[must_use]
     pub fn idle_limit(&self) -> Option<Duration> {
         match self.block.status() {
@@ -272,26 +272,26 @@ impl Session {
         }
     }
 
-    /// Resolves when there are notifications for the client.
+    /// Returns a future that completes when there are notifications for the client.
     pub fn news(&self) -> impl Future<Output = ()> + Send + use<> {
         let mailbox = Arc::clone(&self.mailbox);
         async move { mailbox.news().await }
     }
 
-    /// Whether the client may be told of them now: in no transaction block.
+    /// Whether notifications may be sent now, which is only outside a transaction block.
     #[must_use]
     pub fn takes_news(&self) -> bool {
         self.block.status() == Status::Idle
     }
 
-    /// Tells the client what it listens to.
+    /// Writes the pending notifications to `out`.
     pub fn tell_news(&self, out: &mut BytesMut) {
         for one in self.mailbox.take() {
             backend::notification(out, one.process, &one.channel, &one.payload);
         }
     }
 
-    /// Tells a new connection what the settings want of it.
+    /// Applies the session's keepalive and encoding settings to a new connection.
     pub fn tune(&self, wire: &mut Wire) {
         wire.set_keepalive(&self.derived.keepalive);
         self.recode(wire);
@@ -305,24 +305,24 @@ impl Session {
         wire.set_recode((encoding != CopyEncoding::Utf8).then(|| Box::new(recode) as Recode));
     }
 
-    /// The end: what is not committed never happened.
+    /// Closes the session and rolls back any open transaction.
     pub fn close(&mut self) {
         self.rollback();
         self.go_home();
     }
 
-    /// Drops the temporary tables of a session that is closed. What cannot be dropped now is when the engine starts again.
+    /// Drops a closed session's temporary tables. Tables that cannot be dropped now are dropped at the next engine start.
     pub async fn drop_temporary(&mut self) {
         let dropped = sextant_sql::drop_temporary(&self.db, &self.context);
         if let Ok(Err(error)) = tokio::time::timeout(TEMPORARY, dropped).await {
-            tracing::warn!(%error, "temporary tables stay until the engine starts again");
+            tracing::warn!(%error, "could not drop temporary tables; they will be dropped at the next engine start");
         }
     }
 
-    /// Handles one message; the answer is in `wire`, sent when the protocol says so.
+    /// Handles one message. The response is buffered in `wire` and flushed when the protocol requires it.
     ///
     /// # Errors
-    /// What ends the connection. Errors of statements are answered, not returned.
+    /// A failure that ends the connection. Statement errors are sent to the client instead.
     pub async fn handle(&mut self, frame: Frame, wire: &mut Wire) -> Result<Flow, Failure> {
         let (start, is_last) = (self.stopwatch.start(), matches!(frame.tag, b'Q' | b'S'));
         let flow = self.answer(frame, wire).await?;
@@ -359,7 +359,7 @@ impl Session {
             Frontend::Terminate => return Ok(Flow::End),
             Frontend::FunctionCall(call) => Box::pin(self.function_call(&call, wire)).await?,
             Frontend::Password => return Err(violation("unexpected authentication message")),
-            // What is left of a COPY that failed: the client had not read of it yet.
+            // Ignore the rest of a failed COPY, which the client sent before it saw the error.
             Frontend::CopyData(_) | Frontend::CopyDone | Frontend::CopyFail(_) => {}
             _ if self.skipping => {}
             Frontend::Flush => wire.flush().await?,
@@ -375,7 +375,7 @@ impl Session {
             Err(Failure::Sql(error)) => {
                 self.skipping = true;
                 self.answer_error(&error, wire)?;
-                // A client that uses Flush in place of Sync waits for this.
+                // A client that uses Flush instead of Sync is waiting for this error.
                 wire.flush().await?;
                 Ok(())
             }
@@ -383,19 +383,19 @@ impl Session {
         }
     }
 
-    /// Something begins: an old cancellation is forgotten, the settings of now count, and so does time.
+    /// Prepares for a new request: clears a stale cancel request, applies changed settings and starts the timeout.
     fn prologue(&mut self) {
         self.guard.forget_cancel();
         self.refresh();
         self.start_clock();
     }
 
-    /// Each statement of a string has all of `statement_timeout`.
+    /// Restarts `statement_timeout`, which applies separately to each statement of a query string.
     fn start_clock(&mut self) {
         self.guard.start(self.derived.statement_timeout, self.derived.client_check);
     }
 
-    /// A frame that cannot be read. Its neighbours can, unless its type is unknown.
+    /// Handles a message that cannot be decoded. The session continues unless the message type is unknown.
     async fn misunderstood(
         &mut self,
         tag: u8,
@@ -421,10 +421,11 @@ impl Session {
         Ok(Flow::Continue)
     }
 
-    /// Tells the client, and fails the transaction.
+    /// Sends the error to the client and fails the transaction.
     fn answer_error(&mut self, error: &SqlError, wire: &mut Wire) -> Result<(), Failure> {
         self.fail();
-        // Drivers report the last error before ReadyForQuery. If the session must end, it therefore says so only afterwards.
+        // Drivers report the last error before ReadyForQuery. So after a commit with an unknown outcome, termination is postponed
+        // until ReadyForQuery is sent.
         let is_unknown = error.sqlstate == codes::TRANSACTION_RESOLUTION_UNKNOWN;
         let end = self.guard.ended().filter(|end| !end.lets_finish() && !is_unknown);
         if end != Some(End::Terminate) {
@@ -442,7 +443,7 @@ impl Session {
         backend::ready(out, self.block.status());
     }
 
-    /// ReadyForQuery, and the one flush.
+    /// Writes ReadyForQuery and flushes the response.
     async fn finish(&mut self, wire: &mut Wire) -> Result<(), Failure> {
         (self.skipping, self.in_cycle) = (false, false);
         let before = (self.derived.keepalive, self.derived.encoding);
@@ -454,7 +455,7 @@ impl Session {
             self.recode(wire);
         }
         self.ready(&mut wire.out);
-        // Before the client can know: it may ask another session at once.
+        // Update the activity before the flush, because the client may immediately query it from another session.
         self.activity.waits(self.locks_in_block());
         let start = self.stopwatch.start();
         wire.flush().await?;

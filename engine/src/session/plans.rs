@@ -1,8 +1,8 @@
-//! Plans kept by the text of their statement, for simple queries and for Parse.
+//! A session's plan cache, keyed by statement text, for simple queries and Parse.
 //!
-//! A text is kept when it comes for the second time: a client that writes its values into the text (pgbench in simple
-//! mode) sends every text once, and must not pay for keeping them. Whether a plan is still right is asked of the plan
-//! itself (the catalog's version); a changed setting empties the cache, because names may now mean something else.
+//! A plan is cached only when its text is seen a second time. A client that inlines its values (pgbench in simple mode) sends each
+//! text once and should not pay for caching. Each plan is validated against the catalog version. A changed setting clears the
+//! cache, because names may resolve differently.
 
 use std::collections::HashMap;
 use std::collections::hash_map::RandomState;
@@ -15,7 +15,7 @@ const PLANS_MAX: usize = 256;
 const TEXT_BYTES_MAX: usize = 8 * 1024;
 const SEEN: usize = 256;
 
-/// See the module.
+/// A session's cached plans, and the hashes of recently seen statement texts.
 pub(super) struct Plans {
     plans: HashMap<Box<str>, Arc<Statement>>,
     seen: Box<[u64; SEEN]>,
@@ -30,7 +30,7 @@ impl Default for Plans {
 }
 
 impl Plans {
-    /// The plan kept for `sql` under these settings.
+    /// Returns the cached plan for `sql`. Clears the cache first if the settings generation has changed.
     pub(super) fn get(&mut self, sql: &str, settings: u64) -> Option<Arc<Statement>> {
         if self.settings != settings {
             self.settings = settings;
@@ -39,7 +39,7 @@ impl Plans {
         self.plans.get(sql).cloned()
     }
 
-    /// Keeps a plan, if the text was seen before.
+    /// Caches a plan if its text has been seen before.
     pub(super) fn put(&mut self, sql: &str, plan: &Arc<Statement>) {
         if sql.len() > TEXT_BYTES_MAX {
             return;
@@ -51,18 +51,18 @@ impl Plans {
             return;
         }
         if self.plans.len() >= PLANS_MAX {
-            // Simple and bounded: what is in use comes back at the next two executions.
+            // Clearing keeps the cache simple and bounded. Plans in use are cached again within two executions.
             self.plans.clear();
         }
         self.plans.insert(sql.into(), Arc::clone(plan));
     }
 
-    /// Forgets a plan that turned out stale, or all.
+    /// Removes the stale plan for `sql`.
     pub(super) fn forget(&mut self, sql: &str) {
         self.plans.remove(sql);
     }
 
-    /// Forgets everything.
+    /// Removes all cached plans.
     pub(super) fn clear(&mut self) {
         self.plans.clear();
     }

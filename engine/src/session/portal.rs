@@ -1,4 +1,4 @@
-//! Prepared statements and portals: what has a name in the extended protocol, and in PREPARE and DECLARE.
+//! Prepared statements and portals, for the extended protocol and for PREPARE and DECLARE.
 
 use std::sync::Arc;
 
@@ -15,18 +15,18 @@ use super::rows::Formats;
 
 /// A prepared statement.
 pub(super) struct Statement {
-    /// `None` for an empty string.
+    /// The parsed statement, or `None` for an empty query string.
     pub(super) parsed: Option<ParsedStatement>,
-    /// What runs it; `None` for the statements that steer the session.
+    /// The plan, or `None` for a utility statement that the session handles itself.
     pub(super) plan: Option<Arc<Prepared>>,
-    /// Of DECLARE: what runs its query.
+    /// For DECLARE, the plan of the cursor's query.
     pub(super) of_cursor: Option<Arc<Prepared>>,
-    /// Parameter types as declared, for making the plan anew.
+    /// The declared parameter types, which are needed for replanning.
     pub(super) declared: Box<[u32]>,
 }
 
 impl Statement {
-    /// What an empty string makes.
+    /// Returns the statement for an empty query string.
     pub(super) fn empty() -> Statement {
         Statement { parsed: None, plan: None, of_cursor: None, declared: Box::new([]) }
     }
@@ -35,12 +35,12 @@ impl Statement {
         self.parsed.as_ref().map_or(&StatementKind::Empty, |parsed| &parsed.kind)
     }
 
-    /// Types of the parameters.
+    /// Returns the parameter types.
     pub(super) fn parameters(&self) -> &[sextant_values::SqlType] {
         self.with_parameters().map_or(&[], |plan| &plan.parameters)
     }
 
-    /// The plan that its parameters are for.
+    /// Returns the plan that takes the statement's parameters.
     pub(super) fn with_parameters(&self) -> Option<&Arc<Prepared>> {
         self.plan.as_ref().or(self.of_cursor.as_ref())
     }
@@ -54,28 +54,28 @@ pub(super) struct Running {
     pub(super) next: usize,
 }
 
-/// How far a portal is.
+/// The execution state of a portal.
 pub(super) enum Progress {
-    /// Not run yet: its parameters.
+    /// The portal has not started. Holds its parameter values.
     Ready(Vec<Datum>),
-    /// Run in part.
+    /// The portal is suspended after returning some rows.
     Running(Box<Running>),
-    /// A cursor of SQL.
+    /// The portal is an SQL cursor.
     Cursor(Box<Cursor>),
-    /// Run to its end.
+    /// The portal has run to completion.
     Done,
 }
 
-/// A statement with its parameters.
+/// A prepared statement bound to parameter values.
 pub(super) struct Portal {
     pub(super) statement: Arc<Statement>,
-    /// The plan when the portal was made.
+    /// The statement's plan at the time the portal was created.
     pub(super) plan: Option<Arc<Prepared>>,
     pub(super) formats: Formats,
     pub(super) progress: Progress,
-    /// Rows that the last run sent.
+    /// The number of rows sent by the last execution.
     pub(super) sent: u64,
-    /// How many savepoints its block had set when it was made.
+    /// The block's savepoint serial at the time the portal was created.
     pub(super) serial: u64,
 }
 
@@ -95,7 +95,7 @@ impl Portal {
         self.statement.kind()
     }
 
-    /// The cursor of SQL that it is, if it is one.
+    /// Returns the cursor state if the portal is an SQL cursor.
     pub(super) fn cursor(&self) -> Option<&Cursor> {
         match &self.progress {
             Progress::Cursor(cursor) => Some(cursor),
@@ -103,7 +103,7 @@ impl Portal {
         }
     }
 
-    /// Whether it stays when its transaction is gone.
+    /// Whether the portal is a held cursor, which outlives its transaction.
     pub(super) fn is_held(&self) -> bool {
         self.cursor().is_some_and(|cursor| cursor.is_held)
     }
@@ -113,14 +113,14 @@ impl Portal {
     }
 }
 
-/// The prepared statements of a session. The unnamed one is apart: it is looked up without hashing.
+/// A session's prepared statements. The unnamed one is stored separately, so that finding it needs no hashing.
 #[derive(Default)]
 pub(super) struct Statements {
     unnamed: Option<Arc<Statement>>,
     named: HashMap<Box<str>, Arc<Statement>>,
-    /// Names that were given or taken back since somebody asked last; `None` while nobody does.
+    /// The names created or removed since the last `take_changed`. `None` until tracking starts.
     changed: Option<Vec<Box<str>>>,
-    /// Where `pg_prepared_statements` looks.
+    /// The list behind `pg_prepared_statements`.
     listed: Arc<PreparedStatements>,
 }
 
@@ -129,7 +129,7 @@ impl Statements {
         Statements { listed: listed.clone(), ..Statements::default() }
     }
 
-    /// Lists one that is about to be put, by the text that it came with.
+    /// Adds a named statement to `pg_prepared_statements`, with its original text.
     pub(super) fn list(&self, name: &str, text: impl Into<Arc<str>>, statement: &Statement, from_sql: bool) {
         if !name.is_empty() {
             let types = statement.with_parameters().into_iter().flat_map(|plan| plan.parameter_oids());
@@ -138,7 +138,8 @@ impl Statements {
         }
     }
 
-    /// The names that were given or taken back since the last call, and what they mean now. Of no use before the first one.
+    /// Returns the names created or removed since the last call, each with its current statement. The first call only starts
+    /// tracking.
     pub(super) fn take_changed(&mut self) -> impl Iterator<Item = (Box<str>, Option<&Arc<Statement>>)> {
         let names = self.changed.replace(Vec::new()).unwrap_or_default();
         let named = &self.named;
@@ -168,7 +169,7 @@ impl Statements {
         })
     }
 
-    /// Refuses a name that is taken (42P05); the unnamed statement is simply replaced.
+    /// Fails with 42P05 if the name is in use. The unnamed statement may always be replaced.
     pub(super) fn check_free(&self, name: &str) -> SqlResult<()> {
         if !name.is_empty() && self.named.contains_key(name) {
             return Err(SqlError::new(
@@ -189,7 +190,7 @@ impl Statements {
         }
     }
 
-    /// True when there was one.
+    /// Removes a statement and returns whether it existed.
     pub(super) fn remove(&mut self, name: &str) -> bool {
         match name {
             "" => self.unnamed.take().is_some(),
@@ -209,7 +210,7 @@ impl Statements {
     }
 }
 
-/// The portals of a session; they end with the transaction.
+/// A session's portals. Except for held cursors, they are closed when the transaction ends.
 #[derive(Default)]
 pub(super) struct Portals {
     unnamed: Option<Portal>,
@@ -254,7 +255,7 @@ impl Portals {
         }
     }
 
-    /// True when there was one.
+    /// Removes a portal and returns whether it existed.
     pub(super) fn remove(&mut self, name: &str) -> bool {
         self.take(name).is_ok()
     }
@@ -264,7 +265,7 @@ impl Portals {
         self.named.retain(|_, portal| keep(portal));
     }
 
-    /// The transaction is over: only those stay that hold their rows, and with a commit those that are to.
+    /// Closes all portals at the end of a transaction, except held cursors. On commit, WITH HOLD cursors become held.
     pub(super) fn end_transaction(&mut self, committed: bool) {
         self.unnamed = None;
         self.named.retain(|_, portal| match &mut portal.progress {
@@ -276,7 +277,7 @@ impl Portals {
         });
     }
 
-    /// The cursors of SQL, by name.
+    /// Returns the SQL cursors, sorted by name.
     pub(super) fn cursors(&self) -> Vec<CursorInfo> {
         let named = self.named.iter();
         let mut cursors: Vec<CursorInfo> =
@@ -285,17 +286,17 @@ impl Portals {
         cursors
     }
 
-    /// Whether some outlive their transaction.
+    /// Whether there are any held cursors.
     pub(super) fn holds_some(&self) -> bool {
         self.named.values().any(Portal::is_held)
     }
 
-    /// Whether there may be some.
+    /// Whether there are named portals, which may be cursors.
     pub(super) fn has_cursors(&self) -> bool {
         !self.named.is_empty()
     }
 
-    /// Those that are to hold their rows and do not yet.
+    /// Returns the names of the WITH HOLD cursors that are not held yet.
     pub(super) fn to_hold(&self) -> Vec<Box<str>> {
         let waits = |portal: &Portal| portal.cursor().is_some_and(|of| of.options.hold && !of.is_held);
         self.named.iter().filter(|(_, portal)| waits(portal)).map(|(name, _)| name.clone()).collect()

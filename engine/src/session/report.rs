@@ -1,4 +1,4 @@
-//! Errors and notices as messages, and what can go wrong while a message is handled.
+//! Writes ErrorResponse and NoticeResponse messages, and defines the ways in which handling a message can fail.
 
 use bytes::BytesMut;
 use sextant_values::SqlError;
@@ -6,16 +6,16 @@ use sextant_values::SqlError;
 use super::metrics;
 use crate::wire::{WireError, backend};
 
-/// Why handling a message stopped.
+/// The reason why handling a message failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Failure {
-    /// The client is told and the session goes on.
+    /// An ERROR: it is sent to the client and the session continues.
     #[error(transparent)]
     Sql(#[from] SqlError),
-    /// The client is told and the session ends.
+    /// A FATAL error: it is sent to the client and the session ends.
     #[error("fatal: {0}")]
     Fatal(SqlError),
-    /// The connection is of no use any more.
+    /// The connection is broken.
     #[error(transparent)]
     Wire(#[from] WireError),
 }

@@ -1,11 +1,12 @@
-//! What a session is made of, told to a router that asks for it by the setting `sextant.router` in its startup packet: the router makes
-//! the session anew when another engine takes over. It is told by ParameterStatus messages before ReadyForQuery, each when it changes:
+//! Reports session state to a router, so that it can recreate the session on another engine after a failover. A router requests
+//! this with the setting `sextant.router` in its startup packet. Each change is sent as a ParameterStatus message before
+//! ReadyForQuery:
 //!
 //! | name | value |
 //! | --- | --- |
-//! | `sextant.set.NAME` | a setting that clients are not told of |
-//! | `sextant.prepared.NAME` | a prepared statement, types and text: `23,25;select ...`; empty when it is gone |
-//! | `sextant.kept` | what the session has that no other engine can be given; empty: nothing |
+//! | `sextant.set.NAME` | a setting that is not normally reported to clients |
+//! | `sextant.prepared.NAME` | a prepared statement's types and text: `23,25;select ...`; empty once it is deallocated |
+//! | `sextant.kept` | session state that cannot move to another engine; empty if there is none |
 //! | `sextant.commit` | the LSN of the last commit |
 
 use bytes::BytesMut;
@@ -16,13 +17,13 @@ use super::portal::Statement;
 use super::settings::Told;
 use crate::wire::backend::parameter_status;
 
-/// What the router knows.
+/// The session state last reported to the router.
 #[derive(Default)]
 pub(super) struct Routed {
     settings: Told,
     kept: Option<String>,
     commit: Lsn,
-    /// Whether there are temporary tables, as of this version of the catalog.
+    /// A catalog version, and whether the session had temporary tables at that version.
     temporary: (Option<u64>, bool),
 }
 
@@ -34,16 +35,16 @@ fn shown(statement: &Statement) -> String {
 }
 
 impl Session {
-    /// Begins to tell, if a router asks for it.
+    /// Starts reporting session state if a router requested it.
     pub(super) fn ask_routed(&mut self) {
         if self.settings.lock().get("sextant.router") == "on" {
             self.routed = Some(Box::default());
-            // From now on they are noted.
+            // The first call starts tracking changes to prepared statements.
             let _ = self.statements.take_changed().count();
         }
     }
 
-    /// Tells what has changed.
+    /// Reports changed session state to the router.
     pub(super) fn tell_router(&mut self, out: &mut BytesMut) {
         let Some(mut routed) = self.routed.take() else { return };
         routed.settings.report(&self.settings.lock(), |name, value| {
@@ -66,7 +67,7 @@ impl Session {
         self.routed = Some(routed);
     }
 
-    /// What the session has that goes with its engine.
+    /// Describes the session state that cannot move to another engine.
     fn kept_here(&self, (version, has_temporary): &mut (Option<u64>, bool)) -> String {
         let now = self.db.catalog.version(None);
         if version.replace(now) != Some(now) {

@@ -1,4 +1,4 @@
-//! Rows and their shape, written straight into the write buffer.
+//! Writes RowDescription and DataRow messages directly into the write buffer.
 
 use bytes::{BufMut, BytesMut};
 use sextant_sql::{Column, CopyEncoding};
@@ -10,22 +10,22 @@ use crate::wire::frontend::Shorts;
 use super::codes;
 use super::encoding::{put_value, try_message};
 
-/// In which form columns, or parameters, travel.
+/// The wire formats of result columns or parameters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Formats {
-    /// All as text.
+    /// All values are in text format.
     Text,
-    /// All as binary.
+    /// All values are in binary format.
     Binary,
-    /// Each its own: true is binary.
+    /// One format per value, where true means binary.
     Each(Box<[bool]>),
 }
 
 impl Formats {
-    /// From a Bind message, for `count` values.
+    /// Parses the format codes of a Bind message for `count` values.
     ///
     /// # Errors
-    /// 08P01 for a count that fits nothing, or a code that is neither text nor binary.
+    /// 08P01 if the number of codes does not match, 22023 for a code that is neither text nor binary.
     pub(super) fn read(codes: Shorts<'_>, count: usize, what: &str) -> SqlResult<Formats> {
         match codes.len() {
             0 => Ok(Formats::Text),
@@ -70,7 +70,7 @@ pub(super) fn describe(out: &mut BytesMut, columns: &[Column], formats: &Formats
         attribute: column.attnum,
         type_oid: column.type_oid,
         type_len: column.ty.len(),
-        // That of a record is the binder's own.
+        // A record's typmod is internal to the binder and is not sent.
         typmod: if column.ty.element().unwrap_or(column.ty).oid == oids::RECORD {
             -1
         } else {
@@ -92,7 +92,7 @@ pub(super) fn write(
     try_message(out, b'D', |out| put_values(out, row, columns, formats, how))
 }
 
-/// Appends the number of values of a row, then each after its length.
+/// Appends the row's column count, then each value preceded by its length.
 pub(super) fn put_values(
     out: &mut BytesMut,
     row: &[Datum],

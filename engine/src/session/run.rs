@@ -1,4 +1,4 @@
-//! Running a planned statement: its transaction, its rows, its end.
+//! Runs a planned statement: starts its transaction, sends its rows and finishes it.
 
 use std::borrow::Cow;
 use std::pin::pin;
@@ -19,15 +19,15 @@ use crate::wire::{Keepalive, Wire};
 /// A command tag: `INSERT 0 1`.
 pub(super) type Tag = Cow<'static, str>;
 
-/// What running a portal came to.
+/// The result of running a portal.
 pub(super) enum Ran {
-    /// It is done.
+    /// The portal completed with this command tag.
     Done(Tag),
     /// The row limit was reached first.
     Suspended,
 }
 
-/// What is made of the settings once a change, not once a statement.
+/// Values parsed from the settings. They are recomputed when a setting changes, not for each statement.
 pub(super) struct Derived {
     pub(super) isolation: IsolationLevel,
     pub(super) read_only: bool,
@@ -37,14 +37,14 @@ pub(super) struct Derived {
     pub(super) idle_timeout: Option<Duration>,
     pub(super) client_check: Option<Duration>,
     pub(super) keepalive: Keepalive,
-    /// NOTICEs are sent.
+    /// Whether NOTICE messages are sent.
     notices: bool,
-    /// WARNINGs are sent.
+    /// Whether WARNING messages are sent.
     warnings: bool,
     pub(super) styles: Styles,
-    /// Plain strings have escapes.
+    /// Whether backslashes are escapes in ordinary string literals (`standard_conforming_strings` is off).
     backslashes: bool,
-    /// The client's.
+    /// The client encoding.
     pub(super) encoding: CopyEncoding,
     pub(super) consistency: Consistency,
 }
@@ -75,14 +75,14 @@ impl Derived {
         }
     }
 
-    /// The statements of a client's text.
+    /// Parses a client's query string into statements.
     pub(super) fn parse(&self, text: &str) -> SqlResult<Vec<ParsedStatement>> {
         if self.backslashes { sextant_sql::parse_with_backslashes(text) } else { sextant_sql::parse(text) }
     }
 }
 
 impl Session {
-    /// Brings what is derived from the settings up to date.
+    /// Recomputes the derived settings if any setting has changed.
     pub(super) fn refresh(&mut self) {
         let settings = self.settings.lock();
         if settings.generation() == self.settings_in_context {
@@ -92,14 +92,14 @@ impl Session {
         self.derived = Derived::of(&settings);
         self.stopwatch.limit = settings.threshold("log_min_duration_statement");
         if self.block.txn.is_some() && settings.get("transaction_read_only") == "on" {
-            // A function may have said so.
+            // A function may have set `transaction_read_only`.
             self.block.read_only = Some(true);
         }
         drop(settings);
         self.share_settings();
     }
 
-    /// A statement begins: its transaction, its snapshot, its time.
+    /// Begins a statement: ensures a transaction, sets the statement time and enforces read-only mode.
     pub(super) fn begin_statement(&mut self, kind: &StatementKind) -> SqlResult<()> {
         self.begin_planned(kind, None)
     }
@@ -109,7 +109,7 @@ impl Session {
             let message = "LOCK TABLE can only be used in transaction blocks";
             return Err(SqlError::new(sqlstate::NO_ACTIVE_TRANSACTION, message));
         }
-        // The first one begins when its transaction does.
+        // The first statement uses the transaction's start time.
         if !std::mem::take(&mut self.block.only_planned) && self.block.txn.is_some() {
             self.context.start_statement();
         }
@@ -126,7 +126,7 @@ impl Session {
         self.context.set_cursors(cursors);
         let read_only = self.read_only();
         if self.context.session().read_only != read_only {
-            // Statements within functions ask for themselves.
+            // Statements inside functions check this flag themselves.
             self.context.change(|session| session.read_only = read_only);
         }
         if let Some(txn) = self.block.txn.as_mut() {
@@ -157,7 +157,7 @@ impl Session {
         self.guard.run(wire, work).await
     }
 
-    /// Makes a plan, and locks its tables: it stays valid until the transaction ends.
+    /// Plans a statement and locks its tables, so that the plan stays valid until the transaction ends.
     pub(super) async fn plan(
         &mut self,
         parsed: &sextant_sql::ParsedStatement,
@@ -174,7 +174,7 @@ impl Session {
         plan
     }
 
-    /// Starts a plan; nothing has been pulled yet.
+    /// Starts executing a plan without pulling any rows.
     pub(super) fn start(
         &mut self,
         plan: &Arc<Prepared>,
@@ -197,7 +197,7 @@ impl Session {
         self.guard.run(wire, work).await
     }
 
-    /// Gets the next batch; false at the end. Lets others run from time to time, however much is in the cache.
+    /// Pulls the next batch of rows, and returns false at the end. Yields regularly, even if all pages are cached.
     pub(super) async fn pull(&mut self, running: &mut Running, wire: &Wire) -> SqlResult<bool> {
         turn::give_way_often().await;
         self.guard.check()?;
@@ -213,7 +213,7 @@ impl Session {
         }
     }
 
-    /// Runs a portal of a planned statement for at most `limit` rows (0: all), rows into the write buffer.
+    /// Runs a planned statement's portal and writes at most `limit` rows (0 for all) to the write buffer.
     pub(super) async fn run_planned(
         &mut self,
         portal: &mut Portal,
@@ -230,17 +230,17 @@ impl Session {
             Progress::Done => return finished(portal).map(Ran::Done).map_err(Failure::Sql),
         };
         let sent = self.send(&mut running, portal, limit, wire).await;
-        // What was told before an error is told.
+        // Send the notices even if the statement failed afterwards.
         self.notices(&mut running, wire);
         let sent = sent?;
         metrics::ROWS.inc_by(portal.sent);
-        // A portal that is suspended keeps its snapshot by itself.
+        // A suspended portal holds its own snapshot.
         self.end_statement();
         match sent {
             Sent::All => {
                 Ok(Ran::Done(
                     match portal.kind() {
-                        // Of this fetch, not of the portal's whole life.
+                        // The count covers this Execute only, not the portal's whole life.
                         StatementKind::Query => format!("SELECT {}", portal.sent),
                         _ => running.execution.command_tag(),
                     }
@@ -271,7 +271,7 @@ impl Session {
                 running.next += 1;
                 portal.sent += 1;
                 if portal.sent == limit {
-                    // As PostgreSQL: suspended when the limit is reached, without looking whether there is more.
+                    // Like PostgreSQL, suspend at the limit without checking for more rows.
                     return Ok(Sent::Limit);
                 }
             }
@@ -284,21 +284,21 @@ impl Session {
         }
     }
 
-    /// No statement runs: an idle transaction under READ COMMITTED holds no snapshot.
+    /// Ends the statement, so that an idle READ COMMITTED transaction holds no snapshot.
     pub(super) fn end_statement(&mut self) {
         if let Some(txn) = self.block.txn.as_mut() {
             txn.end_statement();
         }
     }
 
-    /// Tells what the statement wants to be told.
+    /// Sends the notices that the statement has raised.
     pub(super) fn notices(&mut self, running: &mut Running, wire: &mut Wire) {
         for notice in running.execution.take_notices() {
             self.notify(notice.severity, &notice.fields, wire);
         }
     }
 
-    /// A WARNING, NOTICE or the like, if the client wants it (`client_min_messages`). INFO always goes.
+    /// Sends a notice if `client_min_messages` allows its severity. INFO is always sent.
     pub(super) fn notify(&self, severity: &str, notice: &SqlError, wire: &mut Wire) {
         let wanted = match severity {
             "INFO" => true,
@@ -316,7 +316,7 @@ enum Sent {
     Limit,
 }
 
-/// The answer to running a portal again that is done.
+/// Returns the result of executing a portal that has already completed.
 fn finished(portal: &Portal) -> SqlResult<Tag> {
     match portal.kind() {
         StatementKind::Query | StatementKind::Explain(_) => Ok(Cow::Borrowed("SELECT 0")),

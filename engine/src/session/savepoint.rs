@@ -1,7 +1,7 @@
-//! SAVEPOINT, RELEASE and ROLLBACK TO: the block's names for the savepoints of the transaction below.
+//! SAVEPOINT, RELEASE and ROLLBACK TO: maps savepoint names to the numbered savepoints of the underlying transaction.
 //!
-//! What must hold: the n-th name here is savepoint n there. What a client may have back at a savepoint is all that it
-//! changed behind it: rows, locks, catalog, settings, cursors.
+//! Invariants: the n-th name here is savepoint n of the transaction. Rolling back to a savepoint undoes every change made after
+//! it: rows, locks, catalog, settings and cursors.
 
 use sextant_sql::Channels;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -9,10 +9,10 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use super::block::State;
 use super::{Session, codes};
 
-/// A savepoint of the block.
+/// A named savepoint and the session state to restore when rolling back to it.
 pub(super) struct Savepoint {
     name: Box<str>,
-    /// Portals with this number or a higher one were made behind it.
+    /// Portals with this serial or a higher one were created after the savepoint.
     serial: u64,
     settings: usize,
     wishes: usize,
@@ -20,7 +20,7 @@ pub(super) struct Savepoint {
 }
 
 impl Session {
-    /// SAVEPOINT. A name may be used again: the newest one of it counts.
+    /// Executes SAVEPOINT. A name may be reused, and then refers to the newest savepoint.
     pub(super) fn set_savepoint(&mut self, name: &str) -> SqlResult<()> {
         self.need_block("SAVEPOINT")?;
         let Some(txn) = self.block.txn.as_mut() else {
@@ -39,21 +39,21 @@ impl Session {
         Ok(())
     }
 
-    /// RELEASE SAVEPOINT: forgets it and those inside it.
+    /// Executes RELEASE SAVEPOINT, which also releases all later savepoints.
     pub(super) fn release_savepoint(&mut self, name: &str) -> SqlResult<()> {
         self.need_block("RELEASE SAVEPOINT")?;
         let number = self.find_savepoint(name)?;
         if let Some(txn) = self.block.txn.as_mut() {
             txn.release_savepoint(number);
         }
-        // READ ONLY lasts no longer than the savepoint within which it was said.
+        // READ ONLY ends with the savepoint inside which it was set.
         self.block.read_only = self.block.savepoints[number].read_only;
         self.block.savepoints.truncate(number);
         self.show_modes();
         Ok(())
     }
 
-    /// ROLLBACK TO SAVEPOINT: the way out of a failed block, too.
+    /// Executes ROLLBACK TO SAVEPOINT, which also recovers a failed block.
     pub(super) fn rollback_to_savepoint(&mut self, name: &str) -> SqlResult<()> {
         self.need_block("ROLLBACK TO SAVEPOINT")?;
         let number = self.find_savepoint(name)?;
@@ -62,7 +62,7 @@ impl Session {
         Ok(())
     }
 
-    /// Takes back what was done behind savepoint `number`, which stays.
+    /// Undoes everything after savepoint `number`. The savepoint itself remains.
     pub(super) fn take_back(&mut self, number: usize) {
         self.block.savepoints.truncate(number + 1);
         let Some(to) = self.block.savepoints.get(number) else {

@@ -1,5 +1,5 @@
-//! The simple query protocol: a string of statements, run one after the other. What is in no block of its own is one
-//! implicit transaction, committed before the last statement is called complete.
+//! The simple query protocol: runs the statements of a query string in order. Statements outside an explicit block form one
+//! implicit transaction, which commits before the last CommandComplete is sent.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -15,7 +15,7 @@ use super::{Failure, Session, metrics};
 use crate::wire::{Wire, backend};
 
 impl Session {
-    /// A Query message.
+    /// Handles a Query message.
     pub(super) async fn simple_query(&mut self, sql: &str, wire: &mut Wire) -> Result<(), Failure> {
         let started = Instant::now();
         self.statements.remove("");
@@ -46,7 +46,7 @@ impl Session {
         }
         for (n, one) in parsed.into_iter().enumerate() {
             if n > 0 {
-                // What the statement before it has set counts.
+                // Apply any settings that the previous statement changed.
                 self.refresh();
                 self.start_clock();
             }
@@ -66,7 +66,7 @@ impl Session {
         Ok(())
     }
 
-    /// A statement kept for this text, with parameters declared like this.
+    /// Returns the cached statement for this text and these declared parameter types, if its plan is still valid.
     pub(super) fn known_plan(&mut self, sql: &str, declared: &[u32]) -> Option<Arc<Statement>> {
         if self.block.state == State::Failed {
             return None;
@@ -83,12 +83,12 @@ impl Session {
         Some(statement)
     }
 
-    /// True when the catalog has changed since the plan was made, or what it is read by.
+    /// Whether the catalog, or a setting that the plan depends on, has changed since planning.
     pub(super) fn is_stale(&self, plan: &Arc<Prepared>) -> bool {
         plan.is_stale(&self.db, self.block.txn.as_ref()) || plan.is_of_other_settings(&self.context)
     }
 
-    /// A statement with its plan, if it takes one.
+    /// Builds a prepared statement, planning it if its kind needs a plan.
     pub(super) async fn statement_of(
         &mut self,
         parsed: ParsedStatement,
@@ -141,14 +141,14 @@ impl Session {
         Ok(())
     }
 
-    /// Says what runs.
+    /// Publishes the statement as the session's current query.
     pub(super) fn announce(&self, statement: &Statement) {
         if let Some(parsed) = &statement.parsed {
             self.activity.runs(&parsed.text);
         }
     }
 
-    /// Commits what is in no block of its own.
+    /// Commits the implicit transaction, if there is one.
     pub(super) async fn finish_implicit(&mut self, wire: &Wire) -> Result<(), SqlError> {
         match self.block.state {
             State::Implicit => self.commit(wire).await,
@@ -157,7 +157,7 @@ impl Session {
     }
 }
 
-/// CommandComplete, or what stands for it.
+/// Writes CommandComplete, or EmptyQueryResponse if there is no tag.
 pub(super) fn complete(kind: &StatementKind, tag: Option<Tag>, wire: &mut Wire) {
     match tag {
         Some(tag) => {
@@ -168,7 +168,7 @@ pub(super) fn complete(kind: &StatementKind, tag: Option<Tag>, wire: &mut Wire) 
     }
 }
 
-/// Statements with transactions of their own cannot share a string.
+/// Rejects a statement that runs its own transactions, which is not allowed in a multi-statement query string.
 fn refuse_in_string(kind: &StatementKind) -> Result<(), SqlError> {
     match kind.own_transactions() {
         Some(what) => Err(super::steer::not_in_block(what)),

@@ -1,7 +1,7 @@
-//! Statements that took long, and where their time went: `log_min_duration_statement`.
+//! Logs slow statements with a breakdown of their time (`log_min_duration_statement`).
 //!
-//! A statement is what the engine did from the first message of a client up to ReadyForQuery, so a commit at Sync belongs to it.
-//! The time between messages is the client's. Nothing is measured while the setting is off.
+//! A statement covers the engine's work from the client's first message until ReadyForQuery, including a commit at Sync. The time
+//! between messages is not counted. Nothing is measured while the setting is off.
 
 use std::time::{Duration, Instant};
 
@@ -10,26 +10,26 @@ use sextant_pages::waits::{self, Waited};
 use sextant_redo::Lsn;
 use sextant_volume::LogStore;
 
-/// Characters of the statement that are logged.
+/// The maximum number of characters logged of a statement.
 const QUERY_CHARS_MAX: usize = 2048;
 
-/// Where the time goes that is measured by itself.
+/// A separately measured part of a statement's time.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Part {
-    /// Parsing is not in it: it takes next to none.
+    /// Planning. Parsing is not included, because its time is negligible.
     Plan,
-    /// Until the commit is durable.
+    /// Waiting for the commit to become durable.
     Commit,
-    /// A client that does not read.
+    /// Waiting for the client to read output.
     Client,
 }
 
-/// What was measured since the last ReadyForQuery.
+/// The timings collected since the last ReadyForQuery.
 #[derive(Debug, Default)]
 pub(super) struct Stopwatch {
-    /// Log what takes so long; `None`: measure nothing.
+    /// The duration from which a statement is logged. `None` disables measuring.
     pub(super) limit: Option<Duration>,
-    /// The last commit's record.
+    /// The LSN of the last commit.
     committed: Lsn,
     busy: Duration,
     parts: [Duration; 3],
@@ -37,33 +37,33 @@ pub(super) struct Stopwatch {
 }
 
 impl Stopwatch {
-    /// Now, if it is measured at all.
+    /// Returns the current time, or `None` if measuring is disabled.
     pub(super) fn start(&self) -> Option<Instant> {
         self.limit.map(|_| Instant::now())
     }
 
-    /// Counts the time since `start` for a part.
+    /// Adds the time since `start` to `part`.
     pub(super) fn count(&mut self, part: Part, start: Option<Instant>) {
         if let Some(start) = start {
             self.parts[part as usize] += start.elapsed();
         }
     }
 
-    /// A commit is durable.
+    /// Records the LSN of a durable commit.
     pub(super) fn committed(&mut self, lsn: Lsn) {
         if self.limit.is_some() {
             self.committed = self.committed.max(lsn);
         }
     }
 
-    /// A message was handled.
+    /// Adds the time spent handling a message.
     pub(super) fn handled(&mut self, start: Option<Instant>) {
         if let Some(start) = start {
             self.busy += start.elapsed();
         }
     }
 
-    /// ReadyForQuery was sent: what took long is logged, and all begins anew.
+    /// Called after ReadyForQuery: logs the statement if it was slow, and resets the timings.
     pub(super) fn ready(&mut self, pid: i32, query: Option<&str>, store: &dyn LogStore) {
         let Some(limit) = self.limit else { return statement::next() };
         if self.busy >= limit

@@ -1,4 +1,4 @@
-//! Statements about the session: its block, its settings, its prepared statements.
+//! Utility statements that the session executes without a plan, such as transaction control, SET and PREPARE.
 
 use std::borrow::Cow;
 use std::pin::pin;
@@ -20,18 +20,18 @@ use super::travel::AS_OF;
 use super::{Failure, Session};
 use crate::wire::Wire;
 
-/// "VACUUM cannot run inside a transaction block".
+/// Returns an error like "VACUUM cannot run inside a transaction block".
 pub(super) fn not_in_block(what: &str) -> SqlError {
     SqlError::new(sqlstate::ACTIVE_TRANSACTION, format!("{what} cannot run inside a transaction block"))
 }
 
-/// A result column of text.
+/// Returns a result column of type text.
 pub(super) fn text_column(name: &str) -> Column {
     Column::new(name, SqlType::TEXT)
 }
 
 impl Session {
-    /// Runs a statement that has no plan; its command tag. `describe`: rows are preceded by their shape.
+    /// Runs a utility statement and returns its command tag. If `describe` is set, a RowDescription precedes any rows.
     pub(super) async fn steer(
         &mut self,
         portal: &Portal,
@@ -42,7 +42,7 @@ impl Session {
         let statement = Arc::clone(&portal.statement);
         let kind = statement.kind();
         self.refuse_in_failed(kind)?;
-        // The locks that Parse has taken for another statement would hold up this one's own transactions.
+        // Release the locks that Parse took for another statement, because they could block this statement's own transactions.
         if std::mem::take(&mut self.block.only_planned) && !matches!(kind, K::Declare { .. }) {
             self.block.txn = None;
         }
@@ -55,7 +55,7 @@ impl Session {
             | K::Rollback { .. }
             | K::SetTransaction { .. }
             | K::SetSnapshot(_) => Ok(Cow::Borrowed(self.steer_block(kind, wire).await?)),
-            // Boxed, so that what is frequent does not carry the state of what is rare.
+            // Boxed, so that the futures of frequent statements do not include the state of rare ones.
             _ => {
                 let done = Box::pin(self.steer_other(kind, portal, describe, wire)).await;
                 self.note_apart(&statement, &done);
@@ -196,7 +196,7 @@ impl Session {
                 self.set_modes(TransactionModes { isolation, ..TransactionModes::default() })?;
             }
             ("transaction_read_only" | "transaction_deferrable", Some(value)) => {
-                // Checked by the settings, kept by the block.
+                // Validate the value on a copy of the settings. The transaction block stores it.
                 let mut probe = self.settings.lock().clone();
                 probe.set(name, Some(value), true)?;
                 let on = Some(probe.get(name) == "on");
@@ -329,7 +329,7 @@ impl Session {
         }
     }
 
-    /// The one row of a SELECT without FROM, as values of a statement's parameters.
+    /// Evaluates the arguments of EXECUTE, given as a SELECT without FROM, and converts them to the statement's parameter types.
     async fn values_of(
         &mut self,
         select: &ParsedStatement,
@@ -373,7 +373,7 @@ impl Session {
         }
     }
 
-    /// CREATE or DROP INDEX CONCURRENTLY.
+    /// Executes CREATE INDEX CONCURRENTLY or DROP INDEX CONCURRENTLY.
     async fn index_concurrently(
         &mut self,
         kind: &StatementKind,
@@ -400,7 +400,7 @@ impl Session {
         Ok(tag.into())
     }
 
-    /// ALTER DATABASE RENAME.
+    /// Executes ALTER DATABASE RENAME.
     async fn rename_database(&mut self, from: &str, to: &str, wire: &Wire) -> Result<Tag, Failure> {
         self.may_change_databases("ALTER DATABASE", "ALTER DATABASE RENAME")?;
         let limit = self.derived.lock_timeout;
@@ -409,7 +409,7 @@ impl Session {
         Ok("ALTER DATABASE".into())
     }
 
-    /// CREATE and DROP DATABASE.
+    /// Executes CREATE DATABASE or DROP DATABASE.
     async fn change_databases(
         &mut self,
         tag: &'static str,
@@ -475,10 +475,10 @@ impl Session {
         Ok(Cow::Borrowed(self.guard.run(wire, work).await?))
     }
 
-    /// What `statement` returns, if it returns rows.
+    /// Returns the result columns of `statement`, or `None` if it returns no rows.
     pub(super) fn columns_of(&self, statement: &Statement) -> Option<Cow<'_, [Column]>> {
         let of_plan = |plan: &Option<Arc<sextant_sql::Prepared>>| match plan {
-            // A SELECT without columns has rows all the same.
+            // A SELECT without columns still returns rows.
             Some(plan) if !plan.columns.is_empty() || matches!(plan.kind, StatementKind::Query) => {
                 Some(Cow::Owned(plan.columns.clone()))
             }
@@ -498,7 +498,7 @@ impl Session {
         }
     }
 
-    /// Tells the language layer by which settings to run statements.
+    /// Copies the settings that affect statements into the SQL layer's session context.
     pub(super) fn share_settings(&mut self) {
         let settings = self.settings.lock();
         let styles = &self.derived.styles;
@@ -515,7 +515,7 @@ impl Session {
     }
 }
 
-/// Settings that statements are run by.
+/// The settings that the planner and executor read.
 const OF_STATEMENTS: [&str; 10] = [
     "hash_mem_multiplier",
     "maintenance_work_mem",

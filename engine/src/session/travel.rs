@@ -1,4 +1,5 @@
-//! `SET sextant.as_of = 'TIME'`: the session sees the database as it was, and can only read. RESET brings it back.
+//! Time travel: after `SET sextant.as_of = 'TIME'`, the session sees a read-only view of the database as of that time. RESET
+//! returns it to the present.
 
 use std::sync::Arc;
 
@@ -8,34 +9,34 @@ use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate};
 use super::{Failure, Session};
 use crate::pasts::{EPOCH, Pasts};
 
-/// The setting.
+/// The name of the time travel setting.
 pub(super) const AS_OF: &str = "sextant.as_of";
 
-/// Where a session is when it looks back.
+/// A session's time travel state.
 #[derive(Default)]
 pub(super) struct Travel {
     pasts: Option<Arc<Pasts>>,
-    /// The present, while it is elsewhere.
+    /// The current database, saved while the session views the past.
     home: Option<Arc<Database>>,
     past: Option<Entered>,
 }
 
 impl Session {
-    /// Lets it look back.
+    /// Enables time travel for this session.
     pub(crate) fn may_look_back(&mut self, pasts: Arc<Pasts>) {
         self.travel.pasts = Some(pasts);
     }
 
-    /// Goes to where the setting says that it is to begin.
+    /// Applies an initial `sextant.as_of` setting at session start.
     ///
     /// # Errors
-    /// As SET gives them.
+    /// The same as for SET.
     pub(crate) async fn begin_in_time(&mut self) -> Result<(), Failure> {
         let wanted = self.settings.lock().get(AS_OF).to_owned();
         if wanted.is_empty() { Ok(()) } else { self.go_to(&wanted).await }
     }
 
-    /// SET and RESET of the setting. It does not belong to a transaction: what was seen is not undone.
+    /// Executes SET or RESET of `sextant.as_of`. The change is not transactional.
     pub(super) async fn set_as_of(&mut self, value: Option<&str>) -> Result<(), Failure> {
         if self.block.is_explicit() || self.block.used {
             let message = format!("{AS_OF} cannot be set inside a transaction block");
@@ -66,7 +67,7 @@ impl Session {
         Ok(())
     }
 
-    /// Back to the present.
+    /// Switches the session back to the current database.
     pub(super) fn go_home(&mut self) {
         if let Some(home) = self.travel.home.take() {
             self.move_to(home);
@@ -75,7 +76,7 @@ impl Session {
     }
 
     fn move_to(&mut self, database: Arc<Database>) {
-        // What the transaction of this SET has seen is of the other one.
+        // The implicit transaction of this SET belongs to the previous database.
         self.rollback();
         self.context.set_locks(database.txns.session());
         let follows = database.is_replica();
@@ -85,7 +86,7 @@ impl Session {
         self.db = database;
     }
 
-    /// A time as the session reads it, as Unix time in microseconds.
+    /// Parses a timestamp with the session's settings and returns Unix time in microseconds.
     fn micros_of(&self, time: &str) -> SqlResult<u64> {
         let styles = self.settings.lock().styles();
         let formatting = Formatting { styles: &styles, ..Formatting::default() };

@@ -1,4 +1,4 @@
-//! How much the pages of a cache are used: what tells the ones that a restarted engine reads first. A pure core.
+//! Tracks how often cached pages are used, which decides the order in which a restarted engine prewarms them. It is a pure core.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -6,25 +6,24 @@ use std::cmp::Reverse;
 
 use sextant_redo::PageId;
 
-/// See the module.
+/// The usage scores of the pages in a cache.
 #[derive(Debug, Default)]
 pub(super) struct Heat {
-    /// By frame.
+    /// The statistics, indexed by frame.
     frames: Vec<Known>,
 }
 
-/// What is known of a frame.
+/// The usage statistics of one frame.
 #[derive(Debug, Clone, Copy, Default)]
 struct Known {
     page: Option<PageId>,
-    /// How often pages had been found in it at the last look.
+    /// The frame's cumulative hit count at the last sample.
     found: u64,
     heat: u64,
 }
 
 impl Heat {
-    /// Looks at all frames: their pages, and how often pages were found in each so far. Use before the last look counts half of what
-    /// it did then.
+    /// Samples all frames, given as their page and cumulative hit count. Earlier usage decays by half with each sample.
     pub(super) fn look(&mut self, frames: impl Iterator<Item = (Option<PageId>, u64)>) {
         for (at, (page, found)) in frames.enumerate() {
             if at == self.frames.len() {
@@ -36,11 +35,11 @@ impl Heat {
         }
     }
 
-    /// The cached pages, the most used first.
+    /// Returns the cached pages, most used first.
     pub(super) fn hottest(&self) -> Vec<PageId> {
         let mut pages: Vec<_> =
             self.frames.iter().filter_map(|known| Some((Reverse(known.heat), known.page?))).collect();
-        // Stable: pages that were not used yet stay in the order in which they were read, which was by heat.
+        // The sort is stable, so unused pages keep the order in which they were prewarmed, which was by usage.
         pages.sort_by_key(|(heat, _)| *heat);
         pages.into_iter().map(|(_, page)| page).collect()
     }
@@ -56,12 +55,12 @@ mod tests {
         let page = |n| Some(PageId(n));
         heat.look([(page(1), 900), (page(2), 10), (None, 5), (page(4), 0)].into_iter());
         assert_eq!(heat.hottest(), [PageId(1), PageId(2), PageId(4)]);
-        // Page 1 is not used any more, and 5 has taken the place of 4.
+        // Page 1 is no longer used, and page 5 has replaced page 4.
         for round in 1..=6 {
             heat.look([(page(1), 900), (page(2), 10 + 100 * round), (None, 5), (page(5), 0)].into_iter());
         }
         assert_eq!(heat.hottest(), [PageId(2), PageId(1), PageId(5)]);
-        // What another page had in the same frame is not its own.
+        // A page does not inherit the score of the frame's previous page.
         heat.look([(page(7), 901), (page(2), 610), (page(3), 7), (page(5), 0)].into_iter());
         assert_eq!(heat.hottest(), [PageId(2), PageId(3), PageId(7), PageId(5)]);
     }

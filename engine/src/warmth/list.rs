@@ -1,5 +1,5 @@
-//! The file that names the pages of a cache. It holds page numbers alone, so the worst that a wrong one can do is to have pages read
-//! that nobody asks for.
+//! The prewarm file, which lists the pages of a cache. It holds only page numbers, so a wrong file can at worst cause useless
+//! reads.
 //!
 //! | bytes | little-endian |
 //! | --- | --- |
@@ -8,7 +8,7 @@
 //! | 8 | volume |
 //! | 8 | number of pages |
 //! | 8 each | pages, the most used first |
-//! | 4 | CRC-32C of all before |
+//! | 4 | CRC-32C of all preceding bytes |
 
 use std::fs::{File, OpenOptions};
 use std::io::{ErrorKind, Read, Write};
@@ -18,12 +18,12 @@ use sextant_redo::{ClusterId, PageId, VolumeId};
 
 const MAGIC: &[u8; 7] = b"SXPAGES";
 const FORMAT: u8 = b'1';
-/// Of a cache of 1 TiB. The hottest come first, so the rest is of little use.
+/// The maximum number of listed pages, equal to a 1 TiB cache. The most used pages come first, so the rest matter little.
 const PAGES_MAX: usize = 1 << 27;
 const HEAD: usize = 40;
 const TAIL: usize = 4;
 
-/// Which volume pages are of.
+/// The cluster and volume that the pages belong to.
 pub(crate) type Identity = (ClusterId, VolumeId);
 
 fn encode((cluster, volume): Identity, pages: &[PageId]) -> Vec<u8> {
@@ -42,7 +42,7 @@ fn number(bytes: &[u8]) -> u64 {
     bytes.iter().rev().fold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 
-/// The pages in a list of that volume; an error says why it is of no use.
+/// Decodes the page list of the given volume. An error explains why it is unusable.
 fn decode(bytes: &[u8], (cluster, volume): Identity) -> Result<Vec<PageId>, String> {
     let Some((head, rest)) = bytes.split_at_checked(HEAD).filter(|(head, _)| head.starts_with(MAGIC)) else {
         return Err("it is no list of pages".to_owned());
@@ -65,19 +65,19 @@ fn decode(bytes: &[u8], (cluster, volume): Identity) -> Result<Vec<PageId>, Stri
     Ok(pages.chunks_exact(8).map(|page| PageId(number(page))).collect())
 }
 
-/// Reads the list of a volume, `None` if there is no file; an error says why it is of no use.
+/// Reads the volume's page list, or returns `None` if the file does not exist. An error explains why it is unusable.
 pub(super) fn read(path: &Path, identity: Identity) -> Result<Option<Vec<PageId>>, String> {
     let kind = match std::fs::metadata(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         found => found.map_err(|error| error.to_string())?.file_type(),
     };
-    // To open a pipe would wait for somebody who writes into it.
+    // Opening a pipe would block until it has a writer.
     if !kind.is_file() {
         return Err("it is no file".to_owned());
     }
     let file = File::open(path).map_err(|error| error.to_string())?;
     let mut bytes = Vec::new();
-    // Something else may be as long as a disk.
+    // Check the magic number first, because an unrelated file could be huge.
     let began = (&file).take(HEAD as u64).read_to_end(&mut bytes);
     let read = began.and_then(|_| match bytes.starts_with(MAGIC) {
         true => file.take((8 * PAGES_MAX + TAIL) as u64).read_to_end(&mut bytes),
@@ -87,7 +87,7 @@ pub(super) fn read(path: &Path, identity: Identity) -> Result<Option<Vec<PageId>
     decode(&bytes, identity).map(Some)
 }
 
-/// Whether a list may take the place of what is there: somebody may have named a file or device of another use.
+/// Whether `path` may be overwritten. The operator may have named an unrelated file or a device by mistake.
 fn is_free(path: &Path) -> std::io::Result<bool> {
     let there = match std::fs::metadata(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(true),
@@ -101,15 +101,15 @@ fn is_free(path: &Path) -> std::io::Result<bool> {
     Ok(start.is_empty() || start == MAGIC)
 }
 
-/// Replaces the list. Whoever reads it finds the one before or this one: another process with the same file does no harm.
+/// Replaces the list atomically, so that another process using the same file does no harm.
 pub(super) fn write(path: &Path, identity: Identity, pages: &[PageId]) -> std::io::Result<()> {
     if !is_free(path)? {
         return Err(std::io::Error::new(ErrorKind::AlreadyExists, "there is something else in its place"));
     }
     let pages = &pages[..pages.len().min(PAGES_MAX)];
     let making = path.with_extension(format!("{}.new", std::process::id()));
-    // Left over from a process of this number that was killed. Made anew, never opened: in a folder that others write to it might
-    // lead elsewhere.
+    // Remove any leftover of a killed process with the same PID. Never open an existing file, because in a shared directory it
+    // could be a link to somewhere else.
     match std::fs::remove_file(&making) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
         _ => {}
@@ -117,7 +117,7 @@ pub(super) fn write(path: &Path, identity: Identity, pages: &[PageId]) -> std::i
     let mut file = OpenOptions::new().write(true).create_new(true).open(&making)?;
     let written = file.write_all(&encode(identity, pages)).and_then(|()| std::fs::rename(&making, path));
     if written.is_err() {
-        // The first error is the one to tell.
+        // Report the original error, not a failure of the cleanup.
         let _ = std::fs::remove_file(&making);
     }
     written

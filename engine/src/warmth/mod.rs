@@ -1,12 +1,13 @@
-//! Warm page caches: an engine that comes back reads the pages that it had before clients ask for them.
+//! Cache prewarming: a restarted engine reloads the pages that it had cached, before clients request them.
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | `heat` | which pages are used most |
-//! | `list` | the file that names them |
+//! | `heat` | tracks which pages are used most |
+//! | `list` | the file that lists them |
 //!
-//! The file holds page numbers alone, and the pages come from storage as any other. So nothing found after a crash has to be
-//! trusted, and to lose the file costs warmth, never data ([decision 35](../../../docs/decisions/0035-page-numbers-for-a-warm-start.md)).
+//! The file holds only page numbers, and the pages are read from storage as usual. So no local state has to be trusted after a
+//! crash, and losing the file only means a cold cache ([decision
+//! 35](../../../docs/decisions/0035-page-numbers-for-a-warm-start.md)).
 
 mod heat;
 mod list;
@@ -28,17 +29,18 @@ use crate::config::EngineConfig;
 use heat::Heat;
 pub(crate) use list::Identity;
 
-/// Between two writes of the list, and a second more for each so many pages in it: at most a MiB a second is written.
+/// The interval between writes of the list. It grows by one second per `PAGES_A_SECOND` pages, which limits writes to 1 MiB per
+/// second.
 const EVERY: Duration = Duration::from_secs(5);
 const PAGES_A_SECOND: u64 = 128 * 1024;
-/// Requests for pages at once, and pages of each. Clients' own reads come between them.
+/// The number of concurrent prewarm requests, and the pages per request. Client reads are interleaved with them.
 const AT_ONCE: usize = 4;
 const TOGETHER: usize = 32;
 
 static READ: LazyLock<IntCounter> = LazyLock::new(|| {
     register_int_counter!(
         "sextant_cache_warmed_pages_total",
-        "Pages read because the engine had them before its start, not because a client asked"
+        "Pages read to prewarm the cache after a start"
     )
     .expect("registered once")
 });
@@ -46,32 +48,32 @@ static READ: LazyLock<IntCounter> = LazyLock::new(|| {
 static SECONDS: LazyLock<Gauge> = LazyLock::new(|| {
     register_gauge!(
         "sextant_cache_warm_seconds",
-        "How long it took to read the pages that the engine had before; 0 until that is done"
+        "Time taken to prewarm the cache; 0 until prewarming has finished"
     )
     .expect("registered once")
 });
 
-/// Shows the metrics from the engine's start on.
+/// Registers the metrics, so that they are exported from startup.
 pub(crate) fn register_metrics() {
     LazyLock::force(&READ);
     LazyLock::force(&SECONDS);
 }
 
-/// See the module. Of one page cache.
+/// The prewarming state of one page cache.
 pub(crate) struct Warmth {
     file: PathBuf,
     identity: Identity,
     pool: Arc<BufferPool>,
     capacity: Arc<Capacity>,
     heat: Arc<Mutex<Heat>>,
-    /// All was read: the list of before is not needed any more.
+    /// Whether prewarming has finished, so that the old list may be overwritten.
     is_warm: AtomicBool,
-    /// It was said that the list cannot be written.
+    /// Whether a failure to write the list has already been logged.
     said: AtomicBool,
 }
 
 impl Warmth {
-    /// Of the cache of that volume; `None` if no list is to be kept.
+    /// Creates the prewarming state for a volume's cache. Returns `None` if prewarming is disabled.
     pub(crate) fn new(
         config: &EngineConfig,
         identity: Identity,
@@ -89,7 +91,7 @@ impl Warmth {
         })
     }
 
-    /// Reads what the engine had before, then keeps the list of what it has. Never ends.
+    /// Prewarms the cache, then keeps the page list up to date. Never returns.
     async fn tend(&self) {
         let began = Instant::now();
         SECONDS.set(0.0);
@@ -98,12 +100,12 @@ impl Warmth {
         SECONDS.set(began.elapsed().as_secs_f64());
         if pages > 0 {
             let ms = began.elapsed().as_millis() as u64;
-            tracing::info!(pages, ms, "the page cache has what it had before");
+            tracing::info!(pages, ms, "page cache prewarmed");
         }
         let mut seen = 0;
         loop {
             sleep(EVERY + Duration::from_secs(self.pool.stats().frames_used / PAGES_A_SECOND)).await;
-            // While nobody looks at a page the list stays as it is.
+            // Skip the write if no page was accessed.
             let hits = self.pool.stats().hits;
             if hits != std::mem::replace(&mut seen, hits) {
                 self.note().await;
@@ -111,7 +113,7 @@ impl Warmth {
         }
     }
 
-    /// Writes the list of now, unless that of before is still being read.
+    /// Writes the current page list, unless prewarming is still in progress.
     pub(crate) async fn note(&self) {
         if !self.is_warm.load(Relaxed) {
             return;
@@ -121,7 +123,7 @@ impl Warmth {
         let write = spawn_blocking(move || {
             let mut heat = heat.lock();
             heat.look(pool.uses());
-            // A replica that is promoted waits until nobody else has its cache.
+            // Release the pool early, because promoting a replica waits for exclusive ownership of its cache.
             drop(pool);
             list::write(&file, identity, &heat.hottest())
         });
@@ -133,14 +135,14 @@ impl Warmth {
         }
     }
 
-    /// Says how many pages were read.
+    /// Reads the listed pages into the cache and returns how many were read.
     async fn read_ahead(&self) -> u64 {
         let (file, identity) = (self.file.clone(), self.identity);
         let pages = match spawn_blocking(move || list::read(&file, identity)).await {
             Ok(Ok(Some(pages))) => Arc::new(pages),
             Ok(Err(why)) => {
                 let file = self.file.display();
-                tracing::warn!(%file, why, "the list of cached pages is of no use: the cache begins empty");
+                tracing::warn!(%file, why, "the list of cached pages is unusable; starting with an empty cache");
                 return 0;
             }
             _ => return 0,
@@ -159,13 +161,13 @@ impl Warmth {
             }
         }
         if let Some(error) = failed {
-            tracing::warn!(%error, "not all pages that the cache had could be read; others come when they are asked for");
+            tracing::warn!(%error, "cache prewarming failed; the remaining pages will be read on demand");
         }
         read
     }
 }
 
-/// Tends it for ever, if it is there.
+/// Runs prewarming if it is enabled. Never returns.
 pub(crate) async fn tend(warmth: Option<&Warmth>) {
     match warmth {
         Some(warmth) => warmth.tend().await,
@@ -173,7 +175,7 @@ pub(crate) async fn tend(warmth: Option<&Warmth>) {
     }
 }
 
-/// One of those who read: takes the next pages of the list until there are none, or no room.
+/// One prewarm worker: reads batches from the list until it is exhausted or the cache is full.
 async fn read_some(
     pool: Arc<BufferPool>,
     pages: Arc<Vec<PageId>>,
@@ -190,7 +192,7 @@ async fn read_some(
         READ.inc_by(came);
         read += came;
         if came == 0 {
-            // All were there: nothing was waited for.
+            // All pages were already cached and nothing was awaited, so yield explicitly.
             yield_now().await;
         }
     }

@@ -1,16 +1,16 @@
-//! What a server sends, written into a buffer. The type byte and the length are filled in by [`message`].
+//! Writes backend (server to client) messages into a buffer. [`message`] fills in the type byte and the length.
 
 use bytes::{BufMut, BytesMut};
 
-/// The state of the transaction block as ReadyForQuery says it.
+/// The transaction status reported by ReadyForQuery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Status {
-    /// No block.
+    /// Not in a transaction block.
     Idle = b'I',
-    /// In a block.
+    /// In a transaction block.
     InBlock = b'T',
-    /// In a block that failed: everything but its end is refused.
+    /// In a failed transaction block, where statements are rejected until it ends.
     Failed = b'E',
 }
 
@@ -30,22 +30,22 @@ fn empty(out: &mut BytesMut, tag: u8) {
 }
 
 fn string(out: &mut BytesMut, text: &str) {
-    // A zero byte inside would end the string early and put the rest where the client reads something else.
+    // Drop zero bytes, which would end the string early and make the client misparse the rest.
     out.extend(text.bytes().filter(|b| *b != 0));
     out.put_u8(0);
 }
 
-/// AuthenticationOk.
+/// Writes AuthenticationOk.
 pub fn authentication_ok(out: &mut BytesMut) {
     message(out, b'R', |out| out.put_u32(0));
 }
 
-/// AuthenticationCleartextPassword.
+/// Writes AuthenticationCleartextPassword.
 pub fn ask_password(out: &mut BytesMut) {
     message(out, b'R', |out| out.put_u32(3));
 }
 
-/// AuthenticationMD5Password.
+/// Writes AuthenticationMD5Password.
 pub fn ask_md5_password(out: &mut BytesMut, salt: [u8; 4]) {
     message(out, b'R', |out| {
         out.put_u32(5);
@@ -53,7 +53,7 @@ pub fn ask_md5_password(out: &mut BytesMut, salt: [u8; 4]) {
     });
 }
 
-/// AuthenticationSASL: the mechanisms, the preferred one first.
+/// Writes AuthenticationSASL with the mechanisms in order of preference.
 pub fn offer_sasl<'a>(out: &mut BytesMut, mechanisms: impl IntoIterator<Item = &'a str>) {
     message(out, b'R', |out| {
         out.put_u32(10);
@@ -62,7 +62,7 @@ pub fn offer_sasl<'a>(out: &mut BytesMut, mechanisms: impl IntoIterator<Item = &
     });
 }
 
-/// AuthenticationSASLContinue.
+/// Writes AuthenticationSASLContinue.
 pub fn continue_sasl(out: &mut BytesMut, data: &str) {
     message(out, b'R', |out| {
         out.put_u32(11);
@@ -70,7 +70,7 @@ pub fn continue_sasl(out: &mut BytesMut, data: &str) {
     });
 }
 
-/// AuthenticationSASLFinal.
+/// Writes AuthenticationSASLFinal.
 pub fn finish_sasl(out: &mut BytesMut, data: &str) {
     message(out, b'R', |out| {
         out.put_u32(12);
@@ -78,7 +78,7 @@ pub fn finish_sasl(out: &mut BytesMut, data: &str) {
     });
 }
 
-/// NegotiateProtocolVersion: the newest minor version spoken here, and the protocol options not known.
+/// Writes NegotiateProtocolVersion with the newest supported minor version and the unrecognized protocol options.
 pub fn negotiate(out: &mut BytesMut, minor: u16, unknown: &[&str]) {
     message(out, b'v', |out| {
         out.put_u32(0x0003_0000 | u32::from(minor));
@@ -89,7 +89,7 @@ pub fn negotiate(out: &mut BytesMut, minor: u16, unknown: &[&str]) {
     });
 }
 
-/// BackendKeyData: what a CancelRequest must name.
+/// Writes BackendKeyData with the process ID and secret that a CancelRequest must present.
 pub fn key_data(out: &mut BytesMut, process: i32, secret: i32) {
     message(out, b'K', |out| {
         out.put_i32(process);
@@ -97,7 +97,7 @@ pub fn key_data(out: &mut BytesMut, process: i32, secret: i32) {
     });
 }
 
-/// ParameterStatus.
+/// Writes ParameterStatus.
 pub fn parameter_status(out: &mut BytesMut, name: &str, value: &str) {
     message(out, b'S', |out| {
         string(out, name);
@@ -105,47 +105,47 @@ pub fn parameter_status(out: &mut BytesMut, name: &str, value: &str) {
     });
 }
 
-/// ReadyForQuery.
+/// Writes ReadyForQuery.
 pub fn ready(out: &mut BytesMut, status: Status) {
     message(out, b'Z', |out| out.put_u8(status as u8));
 }
 
-/// CommandComplete.
+/// Writes CommandComplete.
 pub fn command_complete(out: &mut BytesMut, tag: &str) {
     message(out, b'C', |out| string(out, tag));
 }
 
-/// EmptyQueryResponse.
+/// Writes EmptyQueryResponse.
 pub fn empty_query(out: &mut BytesMut) {
     empty(out, b'I');
 }
 
-/// ParseComplete.
+/// Writes ParseComplete.
 pub fn parse_complete(out: &mut BytesMut) {
     empty(out, b'1');
 }
 
-/// BindComplete.
+/// Writes BindComplete.
 pub fn bind_complete(out: &mut BytesMut) {
     empty(out, b'2');
 }
 
-/// CloseComplete.
+/// Writes CloseComplete.
 pub fn close_complete(out: &mut BytesMut) {
     empty(out, b'3');
 }
 
-/// NoData: the statement returns no rows.
+/// Writes NoData, which means that the statement returns no rows.
 pub fn no_data(out: &mut BytesMut) {
     empty(out, b'n');
 }
 
-/// PortalSuspended: the row limit was reached and there may be more.
+/// Writes PortalSuspended, which means that the row limit was reached.
 pub fn portal_suspended(out: &mut BytesMut) {
     empty(out, b's');
 }
 
-/// ParameterDescription.
+/// Writes ParameterDescription.
 pub fn parameter_description(out: &mut BytesMut, types: impl ExactSizeIterator<Item = u32>) {
     message(out, b't', |out| {
         out.put_u16(types.len() as u16);
@@ -153,7 +153,7 @@ pub fn parameter_description(out: &mut BytesMut, types: impl ExactSizeIterator<I
     });
 }
 
-/// FunctionCallResponse; `value` writes what the function gave, `None` for NULL.
+/// Writes FunctionCallResponse. `value` writes the function's result, and `None` is NULL.
 #[deprecated(note = "the session writes this message itself, because encoding a value can fail")]
 pub fn function_result(out: &mut BytesMut, value: Option<impl FnOnce(&mut BytesMut)>) {
     message(out, b'V', |out| {
@@ -166,7 +166,7 @@ pub fn function_result(out: &mut BytesMut, value: Option<impl FnOnce(&mut BytesM
     });
 }
 
-/// NotificationResponse.
+/// Writes NotificationResponse.
 pub fn notification(out: &mut BytesMut, process: i32, channel: &str, payload: &str) {
     message(out, b'A', |out| {
         out.put_i32(process);
@@ -180,21 +180,21 @@ pub fn notification(out: &mut BytesMut, process: i32, channel: &str, payload: &s
 pub struct Field<'a> {
     /// Column name.
     pub name: &'a str,
-    /// The table it comes from, 0 for none.
+    /// The OID of the source table, or 0 if there is none.
     pub table: u32,
     /// The column's number in that table, 0 for none.
     pub attribute: i16,
     /// Type OID.
     pub type_oid: u32,
-    /// Bytes of the type, negative when they vary.
+    /// The type's size in bytes, negative for a variable-length type.
     pub type_len: i16,
     /// Type modifier, -1 for none.
     pub typmod: i32,
-    /// 0 text, 1 binary.
+    /// The format code: 0 for text, 1 for binary.
     pub format: u16,
 }
 
-/// RowDescription.
+/// Writes RowDescription.
 pub fn row_description<'a>(out: &mut BytesMut, fields: impl ExactSizeIterator<Item = Field<'a>>) {
     message(out, b'T', |out| {
         out.put_u16(fields.len() as u16);
@@ -210,7 +210,7 @@ pub fn row_description<'a>(out: &mut BytesMut, fields: impl ExactSizeIterator<It
     });
 }
 
-/// CopyInResponse (`G`) or CopyOutResponse (`H`): `columns` columns, all text or all binary.
+/// Writes CopyInResponse (`G`) or CopyOutResponse (`H`) for `columns` columns, all text or all binary.
 pub fn copy_response(out: &mut BytesMut, tag: u8, columns: u16, binary: bool) {
     message(out, tag, |out| {
         out.put_u8(u8::from(binary));
@@ -221,12 +221,12 @@ pub fn copy_response(out: &mut BytesMut, tag: u8, columns: u16, binary: bool) {
     });
 }
 
-/// CopyDone.
+/// Writes CopyDone.
 pub fn copy_done(out: &mut BytesMut) {
     empty(out, b'c');
 }
 
-/// ErrorResponse (`E`) or NoticeResponse (`N`) with its fields, (code, text).
+/// Writes ErrorResponse (`E`) or NoticeResponse (`N`) with the given (code, text) fields.
 pub fn report<'a>(out: &mut BytesMut, tag: u8, fields: impl IntoIterator<Item = (u8, &'a str)>) {
     message(out, tag, |out| {
         for (code, text) in fields {

@@ -1,24 +1,24 @@
-//! Reading a message body without ever reading past it.
+//! A bounds-checked reader for message bodies.
 
 use super::frontend::MessageError;
 
-/// What is left of a message body.
+/// A reader over the unread part of a message body.
 #[derive(Debug, Clone, Copy)]
 pub struct Cursor<'a> {
     rest: &'a [u8],
 }
 
 impl<'a> Cursor<'a> {
-    /// Starts at the head of `body`.
+    /// Creates a cursor at the start of `body`.
     #[must_use]
     pub fn new(body: &'a [u8]) -> Cursor<'a> {
         Cursor { rest: body }
     }
 
-    /// The next `len` bytes.
+    /// Reads the next `len` bytes.
     ///
     /// # Errors
-    /// [`MessageError::Malformed`] when fewer are left.
+    /// [`MessageError::Malformed`] if fewer bytes remain.
     pub fn take(&mut self, len: usize) -> Result<&'a [u8], MessageError> {
         let (head, rest) = self
             .rest
@@ -28,7 +28,7 @@ impl<'a> Cursor<'a> {
         Ok(head)
     }
 
-    /// One byte.
+    /// Reads one byte.
     ///
     /// # Errors
     /// As [`Cursor::take`].
@@ -36,7 +36,7 @@ impl<'a> Cursor<'a> {
         Ok(self.take(1)?[0])
     }
 
-    /// A big-endian 16-bit number.
+    /// Reads a big-endian 16-bit number.
     ///
     /// # Errors
     /// As [`Cursor::take`].
@@ -45,7 +45,7 @@ impl<'a> Cursor<'a> {
         Ok(u16::from_be_bytes([bytes[0], bytes[1]]))
     }
 
-    /// A big-endian 32-bit number.
+    /// Reads a big-endian 32-bit number.
     ///
     /// # Errors
     /// As [`Cursor::take`].
@@ -54,10 +54,10 @@ impl<'a> Cursor<'a> {
         Ok(i32::from_be_bytes([bytes[0], bytes[1], bytes[2], bytes[3]]))
     }
 
-    /// A string that ends with a zero byte.
+    /// Reads a zero-terminated string.
     ///
     /// # Errors
-    /// [`MessageError::Malformed`] without the zero, [`MessageError::Encoding`] when it is not UTF-8.
+    /// [`MessageError::Malformed`] if the terminator is missing, [`MessageError::Encoding`] if the string is not UTF-8.
     pub fn string(&mut self) -> Result<&'a str, MessageError> {
         let end = memchr(self.rest).ok_or(MessageError::Malformed("invalid string in message"))?;
         let bytes = self.take(end)?;
@@ -66,15 +66,15 @@ impl<'a> Cursor<'a> {
             .map_err(|error| MessageError::Encoding(bad_byte(bytes, error.valid_up_to())))
     }
 
-    /// Everything that is left.
+    /// Consumes and returns all remaining bytes.
     pub fn remainder(&mut self) -> &'a [u8] {
         std::mem::take(&mut self.rest)
     }
 
-    /// Nothing may be left.
+    /// Checks that the whole body has been read.
     ///
     /// # Errors
-    /// [`MessageError::Malformed`] when something is.
+    /// [`MessageError::Malformed`] if bytes remain.
     pub fn end(self) -> Result<(), MessageError> {
         if self.rest.is_empty() { Ok(()) } else { Err(MessageError::Malformed("invalid message format")) }
     }
@@ -84,7 +84,7 @@ fn memchr(bytes: &[u8]) -> Option<usize> {
     bytes.iter().position(|b| *b == 0)
 }
 
-/// The first byte that is not UTF-8, for the error text.
+/// Returns the first invalid UTF-8 byte, at index `at`, for the error message.
 #[must_use]
 pub fn bad_byte(bytes: &[u8], at: usize) -> u8 {
     bytes.get(at).copied().unwrap_or(0)

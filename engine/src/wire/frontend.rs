@@ -1,22 +1,22 @@
-//! What a client sends after the startup packet. Everything borrows from the frame.
+//! Decodes frontend (client to server) messages after the startup packet. The decoded messages borrow from their frame.
 
 use super::cursor::Cursor;
 
-/// Why a message cannot be understood.
+/// The reason why a message cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
-    /// The frame is whole, its content is not what its type says (08P01). The stream itself is still in step.
+    /// The body does not match the message type (08P01). The frame is complete, so the stream is still in sync.
     #[error("{0}")]
     Malformed(&'static str),
     /// Text that is not UTF-8 (22021).
     #[error("invalid byte sequence for encoding \"UTF8\": 0x{0:02x}")]
     Encoding(u8),
-    /// No such message (08P01). The connection ends: what follows cannot be trusted.
+    /// An unknown message type (08P01). The connection is closed, because the following data cannot be trusted.
     #[error("invalid frontend message type {0}")]
     UnknownType(u8),
 }
 
-/// What Describe and Close are about.
+/// The kind of object that Describe or Close refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Target {
     /// A prepared statement.
@@ -25,7 +25,7 @@ pub enum Target {
     Portal,
 }
 
-/// A message of a client.
+/// A frontend message.
 #[derive(Debug, Clone, Copy)]
 pub enum Frontend<'a> {
     /// A simple query: one string, any number of statements.
@@ -34,67 +34,66 @@ pub enum Frontend<'a> {
     Parse {
         /// The statement's name.
         name: &'a str,
-        /// Its text.
+        /// The statement's SQL text.
         sql: &'a str,
         /// Declared parameter types, big-endian type OIDs, 0 = infer.
         types: Words<'a>,
     },
-    /// Make a portal of a statement.
+    /// Create a portal from a prepared statement.
     Bind(Bind<'a>),
-    /// Ask for the shape of a statement or portal.
+    /// Describe the parameters and result columns of a statement or portal.
     Describe(Target, &'a str),
-    /// Run a portal for at most so many rows (0 = all).
+    /// Run a portal, optionally with a row limit.
     Execute {
         /// The portal's name.
         portal: &'a str,
-        /// Rows at most; 0 or less: no limit.
+        /// The maximum number of rows to return. Zero or less means no limit.
         max_rows: i32,
     },
-    /// Forget a statement or portal.
+    /// Close a statement or portal.
     Close(Target, &'a str),
-    /// Send what is buffered.
+    /// Flush the buffered responses.
     Flush,
-    /// End of a pipeline: commit the implicit transaction, forget an error.
+    /// End a pipeline: commit the implicit transaction and stop skipping messages after an error.
     Sync,
-    /// Some COPY data.
+    /// A chunk of COPY data.
     CopyData(&'a [u8]),
     /// The end of COPY data.
     CopyDone,
-    /// The client gives COPY up, and why.
+    /// The client aborts COPY, with this reason.
     CopyFail(&'a str),
     /// An answer to an authentication request.
     Password,
-    /// A function by its OID.
+    /// A fast-path call of a function by its OID.
     FunctionCall(FunctionCall<'a>),
-    /// The client says goodbye.
+    /// The client closes the connection.
     Terminate,
 }
 
 /// The body of a Bind message.
 #[derive(Debug, Clone, Copy)]
 pub struct Bind<'a> {
-    /// The portal to make.
+    /// The name of the portal to create.
     pub portal: &'a str,
-    /// The statement it is of.
+    /// The name of the prepared statement.
     pub statement: &'a str,
-    /// Parameter formats: none (all text), one (for all), or one a parameter.
+    /// The parameter format codes: none (all text), one for all, or one per parameter.
     pub parameter_formats: Shorts<'a>,
-    /// How many parameters follow.
+    /// The parameter values.
     pub parameters: Parameters<'a>,
-    /// Result formats: none (all text), one (for all), or one a column.
+    /// The result format codes: none (all text), one for all, or one per column.
     pub result_formats: Shorts<'a>,
 }
 
 /// The body of a FunctionCall message.
 #[derive(Debug, Clone, Copy)]
 pub struct FunctionCall<'a> {
-    /// Its OID.
+    /// The function's OID.
     pub function: u32,
-    /// Formats of the arguments: none (all text), one (for all), or one an argument.
+    /// The argument format codes: none (all text), one for all, or one per argument.
     pub formats: Shorts<'a>,
-    /// The arguments.
     pub arguments: Parameters<'a>,
-    /// Format of the result.
+    /// The format code of the result.
     pub result_format: u16,
 }
 
@@ -103,7 +102,7 @@ pub struct FunctionCall<'a> {
 pub struct Words<'a>(&'a [u8]);
 
 impl<'a> Words<'a> {
-    /// The numbers.
+    /// Iterates over the numbers.
     pub fn iter(self) -> impl Iterator<Item = u32> + 'a {
         self.0.chunks_exact(4).map(|c| u32::from_be_bytes([c[0], c[1], c[2], c[3]]))
     }
@@ -114,19 +113,17 @@ impl<'a> Words<'a> {
 pub struct Shorts<'a>(&'a [u8]);
 
 impl<'a> Shorts<'a> {
-    /// How many.
     #[must_use]
     pub fn len(self) -> usize {
         self.0.len() / 2
     }
 
-    /// True when there are none.
     #[must_use]
     pub fn is_empty(self) -> bool {
         self.0.is_empty()
     }
 
-    /// The numbers.
+    /// Iterates over the numbers.
     pub fn iter(self) -> impl Iterator<Item = u16> + 'a {
         self.0.chunks_exact(2).map(|c| u16::from_be_bytes([c[0], c[1]]))
     }
@@ -140,19 +137,17 @@ pub struct Parameters<'a> {
 }
 
 impl<'a> Parameters<'a> {
-    /// How many.
     #[must_use]
     pub fn len(self) -> usize {
         usize::from(self.count)
     }
 
-    /// True when there are none.
     #[must_use]
     pub fn is_empty(self) -> bool {
         self.count == 0
     }
 
-    /// The values; `None` is NULL.
+    /// Iterates over the values. `None` is NULL.
     pub fn iter(self) -> impl Iterator<Item = Option<&'a [u8]>> {
         let mut cursor = Cursor::new(self.bytes);
         (0..self.count).map(move |_| value(&mut cursor).ok().flatten())
@@ -205,10 +200,10 @@ fn bind<'a>(cursor: &mut Cursor<'a>) -> Result<Bind<'a>, MessageError> {
     })
 }
 
-/// Reads the body of a message of type `tag`.
+/// Decodes the body of a message of type `tag`.
 ///
 /// # Errors
-/// What is wrong with it; see [`MessageError`].
+/// See [`MessageError`].
 pub fn decode(tag: u8, body: &[u8]) -> Result<Frontend<'_>, MessageError> {
     let cursor = &mut Cursor::new(body);
     let message = match tag {

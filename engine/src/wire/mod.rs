@@ -1,12 +1,12 @@
-//! The PostgreSQL wire protocol, version 3.0: bytes to messages and messages to bytes; no meaning.
+//! The encoding and decoding of the PostgreSQL wire protocol, version 3.0. Message semantics are handled elsewhere.
 //!
 //! * [`startup`]: the untyped first packet (SSLRequest, GSSENCRequest, CancelRequest, StartupMessage).
-//! * [`frontend`]: what a client sends, borrowed from its frame: nothing is copied, every length is checked.
-//! * [`backend`]: what a server sends, written straight into the connection's write buffer.
-//! * [`stream`]: one read buffer and one write buffer over a socket, with framing and limits.
+//! * [`frontend`]: client messages, which borrow from their frame. Nothing is copied, and every length is checked.
+//! * [`backend`]: server messages, written directly into the connection's write buffer.
+//! * [`stream`]: a socket with one read buffer and one write buffer, with framing and limits.
 //!
-//! No input can panic here: a frame is cut out of the stream before anything looks into it, and [`cursor::Cursor`]
-//! answers "too short" instead of reading on.
+//! No input can cause a panic: a frame is split off the stream before it is parsed, and [`cursor::Cursor`] returns an error
+//! instead of reading past its end.
 
 pub mod backend;
 pub mod cursor;

@@ -11,16 +11,16 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-/// See the module.
+/// A client socket, with or without TLS.
 pub(super) enum Socket {
     Plain(TcpStream),
     Encrypted(Box<TlsStream<TcpStream>>),
-    /// A handshake failed, or was given up.
+    /// The TLS handshake failed or was cancelled.
     Closed,
 }
 
 impl Socket {
-    /// Makes a plain socket an encrypted one. One whose handshake fails, or whose future is dropped, is closed.
+    /// Upgrades a plain socket to TLS. The socket is closed if the handshake fails or the future is dropped.
     pub(super) async fn encrypt(&mut self, acceptor: &TlsAcceptor) -> io::Result<()> {
         match std::mem::replace(self, Socket::Closed) {
             Socket::Plain(stream) => {
@@ -34,7 +34,7 @@ impl Socket {
         }
     }
 
-    /// The connection itself.
+    /// Returns the underlying TCP stream.
     pub(super) fn tcp(&self) -> Option<&TcpStream> {
         match self {
             Socket::Plain(stream) => Some(stream),
@@ -47,7 +47,7 @@ impl Socket {
         matches!(self, Socket::Encrypted(_))
     }
 
-    /// The protocol that the client asked for inside of TLS.
+    /// Returns the protocol negotiated with ALPN.
     pub(super) fn protocol(&self) -> Option<&[u8]> {
         match self {
             Socket::Encrypted(stream) => stream.get_ref().1.alpn_protocol(),
@@ -55,14 +55,14 @@ impl Socket {
         }
     }
 
-    /// The version of TLS and the cipher suite.
+    /// Returns the TLS version and cipher suite.
     pub(super) fn suite(&self) -> Option<(ProtocolVersion, CipherSuite)> {
         let Socket::Encrypted(stream) = self else { return None };
         let tls = stream.get_ref().1;
         Some((tls.protocol_version()?, tls.negotiated_cipher_suite()?.suite()))
     }
 
-    /// The client's certificate, which was checked by the handshake.
+    /// Returns the client's certificate, which the handshake has verified.
     pub(super) fn certificate(&self) -> Option<&CertificateDer<'static>> {
         match self {
             Socket::Encrypted(stream) => stream.get_ref().1.peer_certificates()?.first(),
@@ -76,7 +76,8 @@ impl AsyncRead for Socket {
         match self.get_mut() {
             Socket::Plain(stream) => Pin::new(stream).poll_read(cx, buf),
             Socket::Encrypted(stream) => match Pin::new(stream).poll_read(cx, buf) {
-                // Clients that just go away say no goodbye; every message has a length, so nothing can be cut off unseen.
+                // Clients often disconnect without close_notify. That is safe, because every message has a length, so truncation
+                // is detected.
                 Poll::Ready(Err(error)) if error.kind() == ErrorKind::UnexpectedEof => Poll::Ready(Ok(())),
                 other => other,
             },

@@ -10,40 +10,40 @@ const GSS: i32 = 80_877_104;
 /// A startup packet is at most this long (PostgreSQL: MAX_STARTUP_PACKET_LENGTH).
 pub const PACKET_BYTES_MAX: usize = 10_000;
 
-/// A first packet.
+/// A decoded startup packet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Startup {
     /// The client asks for TLS.
     Ssl,
     /// The client asks for GSSAPI encryption.
     Gss,
-    /// Cancel what the session `process` runs, if `secret` is its secret. No answer is sent.
+    /// A CancelRequest for the session `process`, honored only if `secret` matches. It gets no response.
     Cancel {
-        /// From BackendKeyData.
+        /// The process ID from BackendKeyData.
         process: i32,
-        /// From BackendKeyData.
+        /// The secret key from BackendKeyData.
         secret: i32,
     },
-    /// A session begins.
+    /// A StartupMessage, which begins a session.
     Session {
-        /// Protocol version: 3 in the upper half.
+        /// The minor protocol version. The major version is 3.
         minor: u16,
         /// `user`, `database`, and settings, in the client's order.
         parameters: Vec<(String, String)>,
     },
-    /// Another major protocol version: it is refused.
+    /// A StartupMessage with an unsupported major protocol version.
     Unsupported {
-        /// What the client speaks.
+        /// The client's major protocol version.
         major: u16,
-        /// Its minor part.
+        /// The client's minor protocol version.
         minor: u16,
     },
 }
 
-/// Reads the packet's content after its length.
+/// Decodes a startup packet's body, which follows its length.
 ///
 /// # Errors
-/// [`MessageError`]: the connection ends.
+/// [`MessageError`], after which the connection is closed.
 pub fn decode(body: &[u8]) -> Result<Startup, MessageError> {
     let mut cursor = Cursor::new(body);
     let code = cursor.i32()?;

@@ -1,8 +1,8 @@
-//! A socket with one read buffer and one write buffer.
+//! A client socket with one read buffer and one write buffer.
 //!
-//! Rules: a frame is cut out whole before it is looked at; the buffer grows with the bytes that arrive, never with the
-//! length that a client claims; nothing is sent before [`Wire::flush`], or before the write buffer is [`FULL_BYTES`] long
-//! ([`Wire::is_full`]).
+//! Invariants: a frame is parsed only when it is complete. The read buffer grows with the bytes received, never with the length
+//! that a client claims. Nothing is sent until [`Wire::flush`], which callers also invoke once the write buffer reaches
+//! [`FULL_BYTES`] ([`Wire::is_full`]).
 
 use std::time::Duration;
 
@@ -17,13 +17,13 @@ use tokio_rustls::TlsAcceptor;
 use super::socket::Socket;
 use super::startup;
 
-/// The write buffer is sent when it is this long, so that a large result is streamed and its client sets the pace.
+/// The write buffer size that triggers a flush, so that large results are streamed at the client's pace.
 pub const FULL_BYTES: usize = 64 * 1024;
 const READ_BYTES: usize = 8 * 1024;
-/// The first byte of a TLS handshake. A startup packet begins with its length, which is too short for that.
+/// The first byte of a TLS handshake. A startup packet cannot start with it, because its length would exceed the limit.
 const HANDSHAKE: u8 = 0x16;
 
-/// Why a connection ends.
+/// An error that ends the connection.
 #[derive(Debug, thiserror::Error)]
 pub enum WireError {
     /// The socket failed.
@@ -32,52 +32,52 @@ pub enum WireError {
     /// End of file in the middle of a message, or where none was expected.
     #[error("unexpected end of file on client connection")]
     Closed,
-    /// A length that no message can have: the stream is not this protocol, or no longer in step.
+    /// An impossible message length: the stream is out of sync or is not the PostgreSQL protocol.
     #[error("invalid message length {0}")]
     Length(i64),
-    /// A message above the limit.
+    /// A message exceeds the size limit.
     #[error("message of {bytes} bytes is longer than the limit of {limit} bytes")]
     TooLong {
-        /// What the client wants to send.
+        /// The message's declared size.
         bytes: usize,
-        /// What is allowed.
+        /// The maximum allowed size.
         limit: usize,
     },
 }
 
-/// What a socket does about a peer that falls silent; `None` leaves it to the system. The names are those of PostgreSQL's settings
-/// `tcp_keepalives_*` and `tcp_user_timeout`.
+/// The TCP keepalive options, named after PostgreSQL's `tcp_keepalives_*` and `tcp_user_timeout` settings. `None` uses the system
+/// default.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Keepalive {
-    /// Silence after which the peer is asked whether it is there.
+    /// The idle time before the first keepalive probe.
     pub idle: Option<Duration>,
-    /// Between two questions.
+    /// The interval between keepalive probes.
     pub interval: Option<Duration>,
-    /// So many questions without an answer end the connection.
+    /// The number of unanswered probes after which the connection is closed.
     pub count: Option<u32>,
-    /// Data that was sent may wait so long for being received.
+    /// How long sent data may remain unacknowledged.
     pub user_timeout: Option<Duration>,
 }
 
-/// A message as it came: its type, and its content without the length.
+/// An undecoded message: its type and its body without the length.
 #[derive(Debug, Clone)]
 pub struct Frame {
     /// The message's type byte.
     pub tag: u8,
-    /// Its content.
+    /// The message body.
     pub body: Bytes,
 }
 
-/// How messages are changed on their way out.
+/// A function that converts outgoing messages to the client encoding.
 pub type Recode = Box<dyn Fn(&[u8], &mut BytesMut) + Send + Sync>;
 
-/// See the module.
+/// A buffered client connection that speaks the PostgreSQL protocol.
 pub struct Wire {
     stream: Socket,
     input: BytesMut,
-    /// What is to be sent. Written by [`super::backend`].
+    /// The write buffer, which [`super::backend`] appends messages to.
     pub out: BytesMut,
-    /// What goes before that, as it is.
+    /// Output that is already in its final encoding and is sent before `out`.
     ready: BytesMut,
     recode: Option<Recode>,
     frame_bytes_max: usize,
@@ -87,7 +87,7 @@ pub struct Wire {
 }
 
 impl Wire {
-    /// Takes a socket; no frame may be longer than `frame_bytes_max`.
+    /// Wraps a socket, limiting frames to `frame_bytes_max` bytes.
     #[must_use]
     pub fn new(stream: TcpStream, frame_bytes_max: usize) -> Wire {
         Wire {
@@ -103,13 +103,12 @@ impl Wire {
         }
     }
 
-    /// Lets frames be so long from now on.
+    /// Changes the maximum frame size.
     pub fn allow(&mut self, frame_bytes_max: usize) {
         self.frame_bytes_max = frame_bytes_max;
     }
 
-    /// Whether a new client begins with a TLS handshake at once, as PostgreSQL's do with `sslnegotiation=direct`. Takes nothing of
-    /// what it sends.
+    /// Whether a new client starts directly with a TLS handshake (`sslnegotiation=direct`). Consumes no input.
     ///
     /// # Errors
     /// [`WireError::Io`].
@@ -119,11 +118,11 @@ impl Wire {
         Ok(stream.peek(&mut first).await? == 1 && first[0] == HANDSHAKE)
     }
 
-    /// Encrypts what follows. Nothing may have been read or be waiting to be sent; when this fails the connection is closed.
-    /// `binding` tells the certificate that is used: see [`Wire::binding`].
+    /// Performs the TLS handshake. Both buffers must be empty, and a failure closes the connection. `binding` is the certificate's
+    /// channel binding data; see [`Wire::binding`].
     ///
     /// # Errors
-    /// [`WireError::Io`], for all that can go wrong in a handshake.
+    /// [`WireError::Io`] for any handshake failure.
     pub async fn encrypt(
         &mut self,
         acceptor: &TlsAcceptor,
@@ -134,37 +133,37 @@ impl Wire {
         Ok(())
     }
 
-    /// What a password can be bound to, so that it is good on this connection alone.
+    /// Returns the connection's SCRAM channel binding data.
     #[must_use]
     pub fn binding(&self) -> Option<&[u8]> {
         self.binding.as_deref()
     }
 
-    /// Whether it is encrypted.
+    /// Whether the connection uses TLS.
     #[must_use]
     pub fn is_encrypted(&self) -> bool {
         self.stream.is_encrypted()
     }
 
-    /// The protocol that the client named in its handshake (ALPN).
+    /// Returns the protocol negotiated with ALPN.
     #[must_use]
     pub fn protocol(&self) -> Option<&[u8]> {
         self.stream.protocol()
     }
 
-    /// The version of TLS and the cipher suite, where it is encrypted.
+    /// Returns the TLS version and cipher suite, if the connection uses TLS.
     #[must_use]
     pub fn suite(&self) -> Option<(ProtocolVersion, CipherSuite)> {
         self.stream.suite()
     }
 
-    /// The client's certificate, which a trusted authority has signed.
+    /// Returns the client's certificate, which a trusted authority has signed.
     #[must_use]
     pub fn certificate(&self) -> Option<&CertificateDer<'static>> {
         self.stream.certificate()
     }
 
-    /// Says what to do when the client falls silent. A system that refuses keeps its own ways.
+    /// Applies the TCP keepalive options. If the system rejects them, its defaults stay in effect.
     pub fn set_keepalive(&self, keepalive: &Keepalive) {
         let mut params = TcpKeepalive::new();
         if let Some(idle) = keepalive.idle {
@@ -184,7 +183,7 @@ impl Wire {
         }
     }
 
-    /// Says how whatever is written from now on is changed when it leaves.
+    /// Sets the encoding conversion for messages written from now on.
     pub fn set_recode(&mut self, recode: Option<Recode>) {
         self.make_ready();
         let rest = self.out.split();
@@ -199,20 +198,20 @@ impl Wire {
         }
     }
 
-    /// Bytes received and sent since the last call.
+    /// Returns the bytes received and sent since the last call.
     pub fn take_counts(&mut self) -> (u64, u64) {
         (std::mem::take(&mut self.bytes_in), std::mem::take(&mut self.bytes_out))
     }
 
-    /// A frame that has already arrived.
+    /// Returns the next frame if it is already completely buffered.
     ///
     /// # Errors
-    /// [`WireError::Length`] or [`WireError::TooLong`]: the stream is out of step for good.
+    /// [`WireError::Length`] or [`WireError::TooLong`], after which the stream cannot be resynchronized.
     pub fn buffered(&mut self) -> Result<Option<Frame>, WireError> {
         cut_frame(&mut self.input, self.frame_bytes_max)
     }
 
-    /// The next frame; `None` when the client closed between two. Dropping the future loses nothing.
+    /// Reads the next frame, or returns `None` if the client closed the connection between frames. Cancel-safe.
     ///
     /// # Errors
     /// See [`WireError`].
@@ -227,7 +226,7 @@ impl Wire {
         }
     }
 
-    /// The next startup packet's content after its length; `None` when the client closed instead.
+    /// Reads the body of the next startup packet, or returns `None` if the client closed the connection.
     ///
     /// # Errors
     /// See [`WireError`].
@@ -242,14 +241,14 @@ impl Wire {
         }
     }
 
-    /// True when bytes have arrived that no frame was made of. After a plain-text answer to a request for encryption
-    /// there must be none, or somebody in between could have put them there (CVE-2021-23214).
+    /// Whether the read buffer has unconsumed bytes. There must be none when an encryption request is answered, because a man in
+    /// the middle could have injected them (CVE-2021-23214).
     #[must_use]
     pub fn has_unread(&self) -> bool {
         !self.input.is_empty()
     }
 
-    /// Whether the client has closed its side, as far as the system has told. What it sent before can still be read.
+    /// Whether the client is known to have closed its side. Data that it sent earlier can still be read.
     pub async fn is_closed(&self) -> bool {
         let Some(stream) = self.stream.tcp() else { return true };
         tokio::select! {
@@ -271,7 +270,7 @@ impl Wire {
         }
     }
 
-    /// Sends what is in the write buffer. Dropping the future keeps what was not sent yet in the buffer.
+    /// Sends the write buffer. If the future is dropped, unsent data stays in the buffer.
     ///
     /// # Errors
     /// [`WireError::Io`].
@@ -284,7 +283,7 @@ impl Wire {
             self.ready = BytesMut::new();
         }
         if self.out.is_empty() {
-            // What TLS has taken may still be on its way.
+            // The TLS layer may still have buffered data.
             return Ok(self.stream.flush().await?);
         }
         let len = self.out.len() as u64;
@@ -298,14 +297,14 @@ impl Wire {
         Ok(())
     }
 
-    /// Whether the write buffer is long enough to be sent before the answer is whole. There a client that does not read holds its
-    /// statement back.
+    /// Whether the write buffer should be flushed before the response is complete. This is where a slow client applies
+    /// backpressure.
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.out.len() >= FULL_BYTES
     }
 
-    /// Sends what is left and closes. Errors do not matter any more: the client may be gone.
+    /// Flushes and closes the connection. Errors are ignored, because the client may be gone.
     pub async fn close(mut self) {
         if self.flush().await.is_ok() {
             self.stream.shutdown().await.ok();
@@ -313,10 +312,10 @@ impl Wire {
     }
 }
 
-/// Takes the next whole frame off the front of `input`; `None` when more bytes are needed.
+/// Splits the next complete frame off `input`, or returns `None` if more bytes are needed.
 ///
 /// # Errors
-/// [`WireError::Length`] or [`WireError::TooLong`]: the stream is out of step for good.
+/// [`WireError::Length`] or [`WireError::TooLong`], after which the stream cannot be resynchronized.
 pub fn cut_frame(input: &mut BytesMut, frame_bytes_max: usize) -> Result<Option<Frame>, WireError> {
     let Some((head, _)) = input.split_first_chunk::<5>() else {
         return Ok(None);
@@ -332,7 +331,7 @@ pub fn cut_frame(input: &mut BytesMut, frame_bytes_max: usize) -> Result<Option<
     Ok(Some(Frame { tag, body: body.freeze() }))
 }
 
-/// Takes a whole startup packet off the front of `input`: its content behind the length.
+/// Splits a complete startup packet off `input` and returns its body without the length.
 ///
 /// # Errors
 /// As [`cut_frame`].

@@ -72,7 +72,7 @@ impl Answer {
         has_own && rest.into_iter().eq(of(Sender::Both))
     }
 
-    /// Adds a line of a file, if it is one of an answer.
+    /// Adds `line` to the answer if it is an answer line, and returns whether it was.
     fn read_line(&mut self, line: &str) -> bool {
         if let Some(row) = line.strip_prefix("-->") {
             self.rows.push(row.strip_prefix(' ').unwrap_or(row).to_owned());

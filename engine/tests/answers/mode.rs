@@ -1,4 +1,4 @@
-//! The ways to run a file of answers. Each takes another code path to the same meaning.
+//! The modes in which an answer file is run. Each uses different code paths and must produce the same results.
 
 use std::io::{Read, Write};
 
@@ -8,15 +8,15 @@ use crate::session::Session;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mode {
-    /// As a client would.
+    /// The default settings, as a client would use them.
     Plain,
     /// The catalog is read back from its rows after every committed change, as after a restart or on a replica.
     Reloaded,
     /// The vectorized executor and storage filters work on tables of any size.
     Vectorized,
-    /// The same with several workers, and with temporary files from the first row on.
+    /// Like `Vectorized`, but with parallel workers and with spilling from the first row.
     Forced,
-    /// The row executor alone, in memory, on plans without optional rewrites.
+    /// Only the row executor, in memory, on plans without optional rewrites.
     Literal,
     /// The marked tables are partitioned.
     Partitioned,
@@ -75,7 +75,7 @@ impl Mode {
         }
     }
 
-    /// Whether an answer in this mode is the recorded one.
+    /// Whether `actual` matches the recorded answer closely enough for this mode.
     pub(crate) fn accepts(self, case: &Case, actual: &Answer) -> bool {
         let expected = &case.answer;
         if matches!(self, Mode::Plain | Mode::Reloaded) {

@@ -1,9 +1,9 @@
 //! Turns `create table t (a int, ...)` into the statements for a table that is partitioned by its first column.
 
-/// Partitions stand in a schema of their own, where queries of the catalog that list a file's tables do not see them.
+/// The schema for partitions, which hides them from catalog queries that list a file's tables.
 const SCHEMA: &str = "answer_partitions";
 
-/// The statement for the table, and those for its partitions; `None` for any other statement.
+/// Returns the statements for the partitioned table and its partitions, or `None` if `sql` is not a CREATE TABLE.
 pub(crate) fn statements(sql: &str) -> Option<(String, Vec<String>)> {
     let sql = sql.trim().trim_end_matches(';');
     let (name, columns) = sql.strip_prefix("create table ")?.strip_suffix(')')?.split_once('(')?;

@@ -29,7 +29,7 @@ pub(crate) fn all<'a>(files: impl Iterator<Item = &'a PathBuf>) {
     }
 }
 
-/// A new answer of PostgreSQL with the marks that the file had on its notes.
+/// Copies the known-difference marks from the old answer's notes to PostgreSQL's new answer.
 fn with_known_differences(mut new: Answer, old: &Answer) -> Answer {
     for known in &old.notes {
         let same = new.notes.iter_mut().find(|note| note.sender == Sender::Both && note.text == known.text);
@@ -61,7 +61,7 @@ fn mark_partitioned(server: &PostgresServer, cases: &mut [Case], tables: &[usize
     }
 }
 
-/// A session in a new database `postgres`, after the databases and roles of the last run have been dropped.
+/// Drops the previous run's databases and roles, and returns a session in a new database `postgres`.
 fn empty_database(server: &PostgresServer) -> Session<UnixStream> {
     let connect =
         |database| Session::start(UnixStream::connect(server.socket()).expect("connected"), database, &[]);

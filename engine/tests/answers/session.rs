@@ -1,4 +1,4 @@
-//! A client of the simple query protocol that returns answers as the files have them. It plays both Sextant and PostgreSQL.
+//! A simple-query client that returns results in the answer file format. It is used for both Sextant and PostgreSQL.
 
 use std::io::{BufReader, Read, Write};
 
@@ -73,7 +73,7 @@ fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
-/// The values of a DataRow, separated by `|`.
+/// Formats the values of a DataRow, separated by `|`.
 fn row(body: &[u8]) -> String {
     let (mut values, mut rest) = (Vec::new(), &body[2..]);
     while let Some((length, after)) = rest.split_first_chunk() {

@@ -10,7 +10,8 @@ const BINARIES: &str = "/usr/lib/postgresql/15/bin";
 /// A running server, which is stopped when the value is dropped.
 pub(crate) struct PostgresServer {
     account: Option<(u32, u32)>,
-    /// Holds the data and the socket. A TCP port that was free a moment ago may be another test's server by now.
+    /// The directory with the data and the Unix socket. TCP is avoided, because another test's server could take a port that was
+    /// just free.
     folder: tempfile::TempDir,
 }
 
@@ -20,7 +21,7 @@ impl Drop for PostgresServer {
     }
 }
 
-/// PostgreSQL refuses to run as root, so root runs it under the account that its package made.
+/// Returns the `postgres` system account if the tests run as root, because PostgreSQL refuses to run as root.
 fn account(folder: &Path) -> Option<(u32, u32)> {
     if std::fs::metadata(folder).ok()?.uid() != 0 {
         return None;

@@ -26,7 +26,7 @@ async fn an_idle_listener_hears_what_is_committed() {
         said.extend(in_time(listener.next()).await);
     }
     assert_eq!(heard(&said), ["jobs one", "jobs two", "jobs"]);
-    // In a transaction block it hears at its end.
+    // Inside a transaction block, notifications are delivered when the block ends.
     listener.ask(&query("begin")).await;
     speaker.ask(&query("notify jobs, 'late'")).await;
     assert!(heard(&listener.ask(&query("select 1")).await.1).is_empty());
@@ -35,7 +35,7 @@ async fn an_idle_listener_hears_what_is_committed() {
         let (_, said) = listener.ask(&query(asked)).await;
         assert_eq!(&said[1].body[6..], b"jobs", "{asked}");
     }
-    // One hears oneself, before the statement's end.
+    // A session receives its own notification before ReadyForQuery.
     assert_eq!(listener.ask(&query("notify jobs, 'me'")).await.0, "CAZ");
     listener.ask(&query("unlisten *")).await;
     assert_eq!(listener.ask(&query("notify jobs, 'nobody'")).await.0, "CZ");

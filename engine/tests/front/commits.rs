@@ -1,4 +1,4 @@
-//! A commit is reported as done, as not done or as unknown (08007), and the report is true, whatever stops the session.
+//! Tests that a commit is truthfully reported as committed, failed or unknown (08007), however the session is interrupted.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::raw::{Message, Raw, bind, execute, parse, query, sync};
 /// Long enough for a session to act on what it was sent.
 const MOMENT: Duration = Duration::from_millis(100);
 
-/// A server with an empty table, a session to watch it from, and a session to be stopped, with its process id.
+/// Starts a server with an empty table. Returns it with an observer session, and the session to interrupt with its process ID.
 async fn stage() -> (Front, Client, Raw, i32) {
     let front = Front::start().await;
     let boss = front.connect().await;
@@ -34,7 +34,7 @@ async fn rows(boss: &Client) -> i64 {
     boss.query_one("select count(*) from t", &[]).await.unwrap().get(0)
 }
 
-/// The tags of messages, with the SQLSTATE in the place of an error's.
+/// Formats the messages' tags, with the SQLSTATE in place of an error's tag.
 fn told(said: &[Message]) -> String {
     let one = |message: &Message| match message.tag {
         'E' => message.field('C').unwrap_or_default(),
@@ -91,7 +91,7 @@ async fn a_commit_that_stays_in_flight_is_answered_as_unknown_before_the_session
     let in_procedure = "do $$ begin insert into t values (1); commit; end $$";
     for sql in ["insert into t values (1)", in_procedure] {
         let (front, boss, mut victim, pid) = stage().await;
-        // A first commit prepares what the next one would wait for before it is logged.
+        // A first commit does the setup that the next one would otherwise wait for before it is logged.
         boss.batch_execute("insert into t values (0)").await.unwrap();
         front.store.hold_vdl(true);
         victim.send(&query(sql)).await;

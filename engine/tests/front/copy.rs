@@ -1,4 +1,4 @@
-//! COPY as people use it: files from other systems, and errors that say where.
+//! Tests COPY with files from other systems, and the locations in its error messages.
 
 use crate::harness::Front;
 use crate::raw::{Message, Raw, message, query};
@@ -22,7 +22,7 @@ async fn rows(raw: &mut Raw, sql: &str) -> String {
     said.iter().filter(|m| m.tag == 'd').map(Message::text).collect()
 }
 
-/// A table and its session.
+/// Starts a server, creates the table and returns a session.
 async fn session(table: &str) -> (Front, Raw) {
     let front = Front::start().await;
     let (mut raw, _) = Raw::session(front.addr, &[]).await;
@@ -30,7 +30,7 @@ async fn session(table: &str) -> (Front, Raw) {
     (front, raw)
 }
 
-/// PostgreSQL's answers.
+/// The expected results are PostgreSQL's.
 #[tokio::test(flavor = "multi_thread")]
 async fn errors_name_table_line_column_and_value() {
     let (_front, mut raw) = session(
@@ -60,7 +60,7 @@ async fn errors_name_table_line_column_and_value() {
         let told = (said.field('C').unwrap_or_default(), said.field('W').unwrap_or_default());
         assert_eq!(told, (code.to_owned(), context.to_owned()), "{sql}: {data:?}: {}", said.text());
     }
-    // Keys are asked of all rows together.
+    // Foreign keys are checked for all rows together, so the error has no line number.
     let said = copy_in(&mut raw, "copy t (a, d) from stdin", b"1\t1\n").await;
     assert_eq!((said.field('C').as_deref(), said.field('W')), (Some("23503"), None));
     assert_eq!(rows(&mut raw, "select count(*) from t").await, "0\n");
@@ -144,7 +144,7 @@ async fn the_binary_header_shares_a_message_with_the_first_row() {
     assert_eq!(said[2].body, b"\xff\xff");
     let (tags, said) = raw.ask(&query("copy (select 1 where false) to stdout (format binary)")).await;
     assert_eq!((tags.as_str(), &said[1].body[..]), ("HdcCZ", &[&header[..], b"\xff\xff"].concat()[..]));
-    // What comes out goes in; a value of the wrong length is told with its place.
+    // COPY TO output loads again, and a value of the wrong length is reported with its location.
     let row = b"\0\x02\0\0\0\x04\0\0\0\x07\0\0\0\x01x";
     let sql = "copy t from stdin (format binary)";
     assert_eq!(copy_in(&mut raw, sql, &[&header[..], row, b"\xff\xff"].concat()).await.text(), "COPY 1");

@@ -1,4 +1,4 @@
-//! Cursors of SQL: in every direction, beyond their transaction, and as the place of a change.
+//! Tests SQL cursors: scrolling, WITH HOLD and WHERE CURRENT OF.
 
 use crate::harness::Front;
 use crate::raw::{Message, Raw, bind, describe, execute, message, parse, query, sync};
@@ -11,7 +11,7 @@ async fn started() -> Raw {
     raw
 }
 
-/// The first columns of the rows, then the tag or the error's code.
+/// Formats the first column of each row, followed by the command tag or the SQLSTATE.
 fn told(said: &[Message]) -> String {
     let row = |m: &Message| {
         let len = i32::from_be_bytes([m.body[2], m.body[3], m.body[4], m.body[5]]) as usize;
@@ -88,7 +88,7 @@ async fn a_cursor_with_hold_outlives_its_transaction() {
         ("fetch last from h", "10 FETCH 1"),
         ("close h", "CLOSE CURSOR"),
         ("fetch h", "34000"),
-        // An error while it takes its rows takes the transaction back.
+        // An error while the cursor is materialized rolls back the transaction.
         ("begin", "BEGIN"),
         ("insert into t values (100, 'never')", "INSERT 0 1"),
         ("declare bad cursor with hold for select 1 / (id - 2) from t order by id", "DECLARE CURSOR"),
@@ -196,7 +196,7 @@ async fn what_a_function_leaves_open_is_read_on() {
         ("select name from t where id = 3", "third SELECT 1"),
     ];
     check(&mut raw, &script).await;
-    // As JDBC reads one.
+    // Read the cursor the way JDBC does.
     raw.ask(&query("begin")).await;
     raw.ask(&query("select all_of_t('mine')")).await;
     let whole =

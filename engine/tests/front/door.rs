@@ -1,4 +1,4 @@
-//! Who is let in: passwords, rules and certificates, with libpq's psql, tokio-postgres and raw bytes as clients.
+//! Tests authentication with passwords, rules and certificates, using psql, tokio-postgres and a raw client.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -36,7 +36,7 @@ struct Guarded {
     dir: tempfile::TempDir,
 }
 
-/// An authority, a server's certificate for `localhost` and a client's for `ann`.
+/// Creates a certificate authority, a server certificate for `localhost` and a client certificate for `ann`.
 fn certificates(dir: &Path) {
     let write = |name: &str, text: String| std::fs::write(dir.join(name), text).expect("written");
     let mut params = CertificateParams::new(Vec::new()).expect("parameters");
@@ -106,7 +106,7 @@ impl Guarded {
         Guarded { addr, server, dir }
     }
 
-    /// Logs in without TLS: what SQL says of the session, or why there is none.
+    /// Logs in without TLS. Returns the session's identity according to SQL, or the login error.
     async fn log_in(&self, user: &str, password: Option<&str>) -> Result<String, (String, String)> {
         let mut config = tokio_postgres::Config::new();
         config.host("127.0.0.1").port(self.addr.port()).user(user).dbname("postgres");
@@ -122,12 +122,12 @@ impl Guarded {
         Ok(client.query_one("SELECT current_user::text", &[]).await.expect("an answer").get(0))
     }
 
-    /// Who psql is with these words in its connection string.
+    /// Returns `current_user` for psql with these connection parameters.
     async fn psql(&self, connection: &str) -> Option<Result<String, String>> {
         self.ask(connection, "select current_user").await
     }
 
-    /// What psql printed, or its errors. `None` when it is not installed.
+    /// Runs a query with psql and returns its output or errors. Returns `None` if psql is not installed.
     async fn ask(&self, connection: &str, query: &str) -> Option<Result<String, String>> {
         let path = |name: &str| self.dir.path().join(name).display().to_string();
         let connection = format!(
@@ -152,7 +152,7 @@ impl Guarded {
         }
     }
 
-    /// Until nobody is connected.
+    /// Waits until no client is connected.
     async fn emptied(&self) {
         in_time(async {
             while self.server.connections() > 0 {
@@ -174,7 +174,7 @@ async fn once_a_superuser_has_a_password_nobody_comes_in_without_one() {
     assert_eq!(guarded.log_in("postgres", Some(PASSWORD)).await, Ok("postgres".to_owned()));
     assert_eq!(guarded.log_in("old", Some("pencil")).await, Ok("old".to_owned()), "by md5");
     let wrong = |user: &str| refused("28P01", &format!("password authentication failed for user \"{user}\""));
-    // A wrong password, no password, one that has expired, nobody: a client cannot tell.
+    // A client cannot distinguish a wrong, missing or expired password from an unknown user.
     for user in ["ann", "bob", "late", "nobody"] {
         let password = if user == "ann" { "wrong" } else { PASSWORD };
         assert_eq!(guarded.log_in(user, Some(password)).await, wrong(user));
@@ -213,7 +213,7 @@ async fn a_port_that_lets_everybody_in_is_known_as_such() {
             path.clone()
         });
         let files = Files { rules, tls: None };
-        // Nothing listens there: it is the address alone that counts.
+        // Nothing listens on this address; only its value matters.
         Door::new(files, listen.parse().expect("an address")).expect("good files")
     };
     let everywhere = |rules| at("0.0.0.0:5432", rules);
@@ -267,7 +267,7 @@ async fn psql_trusts_the_certificate_and_binds_the_password_to_it() {
     assert!(unasked.contains("no password supplied"), "{unasked}");
     let strange = told(&format!("{ann} sslmode=verify-full sslrootcert=DIR/ann.crt")).await;
     assert!(strange.contains("certificate verify failed"), "{strange}");
-    // Any certificate of the authority is good for bob.
+    // Any certificate from the authority is accepted for bob.
     let bob = guarded.psql("user=bob sslmode=require sslcert=DIR/ann.crt sslkey=DIR/ann.key").await;
     assert_eq!(bob, Some(Ok("bob".to_owned())));
     let bare = told("user=bob sslmode=require").await;
@@ -300,7 +300,7 @@ async fn pg_stat_ssl_says_how_a_connection_is_encrypted() {
     }
 }
 
-/// A client of its own for what psql 15 cannot do yet.
+/// Performs a TLS handshake directly, for features that psql 15 lacks.
 async fn handshake(
     guarded: &Guarded,
     stream: TcpStream,
@@ -360,10 +360,10 @@ async fn slow_silent_and_senseless_clients_hold_up_nobody() {
         let bytes: &[u8] = match n % 6 {
             0 => b"",
             1 => &request,
-            // The beginning of a handshake; a whole one that makes no sense.
+            // A truncated handshake, and a complete but invalid one.
             2 => b"\x16\x03\x01",
             3 => b"\x16\x03\x01\0\x04\x01\0\0\0garbage",
-            // Who is asked for a password and says nothing, and who says too much.
+            // A client that never answers the password request, and one that sends an oversized answer.
             4 => startup,
             _ => &[startup.as_slice(), b"p\x7f\xff\xff\xff"].concat(),
         };
@@ -375,7 +375,7 @@ async fn slow_silent_and_senseless_clients_hold_up_nobody() {
     assert!(start.elapsed() < Duration::from_secs(5));
     for mut stream in held {
         let mut said = Vec::new();
-        // Reset or closed in order: it is over.
+        // The connection may end with either a reset or a clean close.
         let _ = in_time(stream.read_to_end(&mut said)).await;
     }
     guarded.emptied().await;

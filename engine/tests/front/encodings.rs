@@ -1,4 +1,4 @@
-//! Clients that do not speak UTF-8.
+//! Tests client encodings other than UTF-8.
 
 use crate::harness::Front;
 use crate::raw::{Raw, bind, execute, message, parse, query, sync};
@@ -16,7 +16,7 @@ async fn a_session_speaks_its_clients_encoding() {
     let (tags, said) = raw.ask(&latin("select é from größe")).await;
     assert_eq!(tags, "TDCZ");
     assert_eq!((&said[0].body[2..4], &said[1].body[6..]), (&b"\xe9\0"[..], &b"na\xefve"[..]));
-    // Parameters, of text and of its binary form.
+    // Text parameters, in both text and binary format.
     let whole =
         [parse("", "select length($1::text), $1::text"), bind("", "", &["x"]), execute("", 0), sync()];
     assert_eq!(raw.ask(&whole.concat()).await.0, "12DCZ");

@@ -22,18 +22,18 @@ pub(crate) struct Front {
 }
 
 impl Front {
-    /// A server over a new volume.
+    /// Starts a server over a new volume.
     pub(crate) async fn start() -> Front {
         Front::with(Limits::default()).await
     }
 
-    /// The same with limits of its own.
+    /// Starts a server over a new volume, with the given limits.
     pub(crate) async fn with(limits: Limits) -> Front {
         let store = MemoryStore::new();
         Front::over(store, limits).await
     }
 
-    /// A server over a volume that exists.
+    /// Starts a server over an existing volume.
     pub(crate) async fn over(store: Arc<MemoryStore>, limits: Limits) -> Front {
         let database = Database::open(store.clone(), 64 << 20).await.expect("the volume opens");
         let server = Server::new(database, limits).expect("threads");
@@ -43,7 +43,7 @@ impl Front {
         Front { addr, server, store }
     }
 
-    /// A tokio-postgres client.
+    /// Connects a tokio-postgres client.
     pub(crate) async fn connect(&self) -> tokio_postgres::Client {
         let config = format!("host=127.0.0.1 port={} user=tester dbname=postgres", self.addr.port());
         let (client, connection) =

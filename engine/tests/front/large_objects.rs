@@ -1,10 +1,10 @@
-//! Large objects as clients use them: by calls of functions, and by psql.
+//! Tests large objects through fast-path function calls and through psql.
 
 use crate::harness::Front;
 use crate::raw::{Raw, message, query};
 use crate::tools::run;
 
-/// A call of a function by its OID, with all in binary.
+/// Builds a FunctionCall message with binary arguments and a binary result.
 fn call(function: u32, args: &[&[u8]]) -> Vec<u8> {
     let mut body = function.to_be_bytes().to_vec();
     body.extend([0, 1, 0, 1]);
@@ -17,7 +17,7 @@ fn call(function: u32, args: &[&[u8]]) -> Vec<u8> {
     message('F', &body)
 }
 
-/// The OIDs of functions, as libpq asks for them.
+/// Looks up function OIDs the way libpq does.
 async fn numbers<const N: usize>(raw: &mut Raw, names: [&str; N]) -> [u32; N] {
     let mut found = [0; N];
     for (number, name) in found.iter_mut().zip(names) {
@@ -29,7 +29,7 @@ async fn numbers<const N: usize>(raw: &mut Raw, names: [&str; N]) -> [u32; N] {
     found
 }
 
-/// The value of the answer, behind its length.
+/// Sends a function call and returns the result's bytes without their length.
 async fn value(raw: &mut Raw, asked: &[u8]) -> Vec<u8> {
     let (tags, said) = raw.ask(asked).await;
     assert_eq!(tags, "VZ", "{said:?}");

@@ -1,4 +1,4 @@
-//! The engine as a process would run it: health, a stop that lets statements finish, the loss of the volume.
+//! Tests the engine's lifecycle: health reports, graceful shutdown and loss of the volume.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -82,7 +82,7 @@ impl LogStore for Losable {
     fn lost(&self) -> BoxFuture<'_, VolumeError> {
         let mut lost = self.lost.subscribe();
         Box::pin(async move {
-            // The sender lives as long as this does.
+            // The wait cannot fail, because `self` owns the sender.
             let _ = lost.wait_for(|lost| *lost).await;
             Losable::error()
         })

@@ -1,4 +1,4 @@
-//! The engine's front door over a volume in memory: raw protocol, real clients, and the tools people use.
+//! Tests of the engine's SQL server over an in-memory volume, with raw protocol messages, real drivers and PostgreSQL's tools.
 
 mod channels;
 mod commits;

@@ -1,4 +1,4 @@
-//! The wire protocol as bytes: startup, limits, garbage, pipelines, and what is answered when.
+//! Byte-level tests of the wire protocol: startup, limits, invalid input, pipelines and response timing.
 
 use std::time::Duration;
 
@@ -260,7 +260,7 @@ async fn an_idle_transaction_is_ended_when_the_session_says_so() {
     assert_eq!(said[0].field('C').as_deref(), Some("25P03"));
 }
 
-/// Numbers that look random and are the same in every run.
+/// A deterministic pseudo-random number generator.
 struct Numbers(u64);
 
 impl Numbers {
@@ -295,7 +295,7 @@ async fn random_messages_are_answered_or_refused_but_never_break_a_session() {
         let mut bytes = Vec::new();
         for _ in 0..1 + numbers.next(4) {
             let tag = char::from(tags[numbers.next(tags.len() as u64) as usize]);
-            // Query and FunctionCall answer with a ReadyForQuery of their own: the last of all is that of the mark.
+            // Query and FunctionCall each produce their own ReadyForQuery. The last one belongs to the marker query.
             bytes.extend(message(tag, &numbers.body()));
         }
         bytes.extend(sync());

@@ -7,7 +7,7 @@ use tokio::net::TcpStream;
 
 use crate::harness::in_time;
 
-/// A message of the server.
+/// A message from the server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Message {
     pub(crate) tag: char,
@@ -41,7 +41,7 @@ fn framed(tag: Option<u8>, body: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// A message with a type.
+/// Frames a message with a type byte.
 pub(crate) fn message(tag: char, body: &[u8]) -> Vec<u8> {
     framed(Some(tag as u8), body)
 }
@@ -60,7 +60,7 @@ pub(crate) fn parse(name: &str, sql: &str) -> Vec<u8> {
     message('P', &body)
 }
 
-/// Bind with text parameters and text results.
+/// Builds a Bind message with text parameters and text results.
 pub(crate) fn bind(portal: &str, statement: &str, parameters: &[&str]) -> Vec<u8> {
     let mut body = text(&[portal, statement]);
     body.extend([0, 0]);
@@ -90,12 +90,12 @@ pub(crate) fn sync() -> Vec<u8> {
 }
 
 impl Raw {
-    /// A socket without a session.
+    /// Opens a connection without starting a session.
     pub(crate) async fn connect(addr: SocketAddr) -> Raw {
         Raw { stream: TcpStream::connect(addr).await.expect("connected"), input: Vec::new() }
     }
 
-    /// A session; what the server said up to ReadyForQuery.
+    /// Starts a session and returns it with the server's messages up to ReadyForQuery.
     pub(crate) async fn session(addr: SocketAddr, more: &[(&str, &str)]) -> (Raw, Vec<Message>) {
         let mut raw = Raw::connect(addr).await;
         raw.startup(196_608, more).await;
@@ -107,7 +107,7 @@ impl Raw {
         self.startup_with(version, "postgres", more).await;
     }
 
-    /// Asks for a session in some database.
+    /// Sends a startup packet for `database`.
     pub(crate) async fn startup_in(&mut self, database: &str) {
         self.startup_with(196_608, database, &[]).await;
     }
@@ -122,7 +122,7 @@ impl Raw {
         self.send(&framed(None, &body)).await;
     }
 
-    /// A packet without a type.
+    /// Sends a packet without a type byte.
     pub(crate) async fn packet(&mut self, words: &[u32]) {
         let body: Vec<u8> = words.iter().flat_map(|word| word.to_be_bytes()).collect();
         self.send(&framed(None, &body)).await;
@@ -136,7 +136,7 @@ impl Raw {
         in_time(self.stream.read_u8()).await.expect("a byte")
     }
 
-    /// The next message; `None` when the server has closed.
+    /// Reads the next message, or returns `None` if the server closed the connection.
     pub(crate) async fn next(&mut self) -> Option<Message> {
         loop {
             if let Some(found) = self.take() {
@@ -160,7 +160,7 @@ impl Raw {
         Some(Message { tag: char::from(whole[0]), body: whole[5..].to_vec() })
     }
 
-    /// Messages up to and with ReadyForQuery.
+    /// Reads messages up to and including ReadyForQuery.
     pub(crate) async fn until_ready(&mut self) -> Vec<Message> {
         let mut messages = Vec::new();
         while let Some(message) = self.next().await {
@@ -173,7 +173,7 @@ impl Raw {
         panic!("the server closed after {messages:?}");
     }
 
-    /// Reads up to ReadyForQuery; how many reads that took.
+    /// Reads up to ReadyForQuery and returns the number of socket reads.
     pub(crate) async fn pieces_until_ready(&mut self) -> usize {
         let mut pieces = 0;
         loop {
@@ -190,7 +190,7 @@ impl Raw {
         }
     }
 
-    /// Messages until the server closes.
+    /// Reads messages until the server closes the connection.
     pub(crate) async fn until_closed(&mut self) -> Vec<Message> {
         let mut messages = Vec::new();
         while let Some(message) = self.next().await {
@@ -199,7 +199,7 @@ impl Raw {
         messages
     }
 
-    /// Sends and reads up to ReadyForQuery; the types of what came, such as `1CZ`.
+    /// Sends `bytes` and reads up to ReadyForQuery. Returns the message types, such as `1CZ`, and the messages.
     pub(crate) async fn ask(&mut self, bytes: &[u8]) -> (String, Vec<Message>) {
         self.send(bytes).await;
         let messages = self.until_ready().await;

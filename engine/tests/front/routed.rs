@@ -1,4 +1,4 @@
-//! What a router is told of a session, and statements that wait for a commit.
+//! Tests the session state reported to routers, and statements that wait for a commit.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use sextant_engine::session::End;
 use crate::harness::Front;
 use crate::raw::{Message, Raw, parse, query, sync};
 
-/// What is for the router alone among the messages: `NAME=VALUE`.
+/// Extracts the router-only ParameterStatus messages as `NAME=VALUE`.
 fn told(messages: &[Message]) -> Vec<String> {
     let ours = |message: &Message| {
         let body = String::from_utf8_lossy(&message.body).into_owned();

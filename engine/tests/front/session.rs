@@ -1,4 +1,4 @@
-//! What a session is told of its database, its settings and its prepared statements.
+//! Tests a session's database name, settings and prepared statements.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ fn told(said: &[Message]) -> (String, String) {
     (error.field('C').unwrap_or_default(), error.field('M').unwrap_or_default())
 }
 
-/// How a client that wants this database is answered first.
+/// Connects to `database` and returns the session or the startup error.
 async fn connect(front: &Front, database: &str) -> Result<Raw, (String, String)> {
     let mut raw = Raw::connect(front.addr).await;
     raw.startup_in(database).await;
@@ -46,7 +46,7 @@ async fn a_database_answers_to_its_name() {
 async fn a_volume_that_is_older_than_names_takes_any_until_it_has_one() {
     let store: Arc<MemoryStore> = MemoryStore::new();
     let database = Database::open(store.clone(), 8 << 20).await.expect("opens");
-    // As early builds left it.
+    // Remove the name, as in volumes created by early builds.
     database.txns.pool().write(|mtr| Roots::set(mtr, Roots::PROPERTIES, 0)).await.expect("written");
     drop(database);
     let front = Front::over(store.crash(), Limits::default()).await;
@@ -75,12 +75,12 @@ async fn a_prepared_statement_says_when_its_columns_are_others() {
         for again in [run, [describe('S', "s"), sync()].concat()] {
             let (_, said) = raw.ask(&again).await;
             assert_eq!(told(&said), changed, "{change}");
-            // By this drivers know that preparing it anew helps.
+            // Drivers use this field to recognize that preparing the statement again will help.
             assert_eq!(said[0].field('R').as_deref(), Some("RevalidateCachedQuery"));
         }
         raw.ask(&query("deallocate s")).await;
     }
-    // What is named and gone is told as such, and a new index changes nothing.
+    // A dropped object is reported as missing, and a new index does not affect the statement.
     raw.ask(&[parse("s", "select a from t where a = $1"), sync()].concat()).await;
     let run = [bind("", "s", &["1"]), execute("", 0), sync()].concat();
     other.ask(&query("create index on t (a)")).await;
@@ -89,7 +89,7 @@ async fn a_prepared_statement_says_when_its_columns_are_others() {
     assert_eq!(told(&raw.ask(&run).await.1).0, "42703");
 }
 
-/// The rows' only column.
+/// Runs a query and returns its only column.
 async fn values(raw: &mut Raw, sql: &str) -> Vec<String> {
     let (_, said) = raw.ask(&query(sql)).await;
     let value = |m: &Message| String::from_utf8_lossy(&m.body[6..]).into_owned();
@@ -127,7 +127,7 @@ async fn settings_are_those_of_postgresql() {
     ] {
         assert_eq!(values(&mut raw, sql).await, [shown], "{sql}");
     }
-    // A setting counts from the next statement of its string on.
+    // A setting takes effect with the next statement of the same query string.
     raw.ask(&query("reset all; create schema s; create table s.only_there (a int)")).await;
     assert_eq!(values(&mut raw, "set search_path = s; select count(*) from only_there").await, ["0"]);
     let all = values(&mut raw, "show all").await;
@@ -162,7 +162,7 @@ async fn a_session_is_whom_its_settings_say() {
     let front = Front::start().await;
     let (mut first, _) = Raw::session(front.addr, &[]).await;
     let who = "select current_user || ' ' || session_user || ' ' || current_setting('is_superuser')";
-    // Before there is a role of its name.
+    // The role does not exist yet.
     assert_eq!(values(&mut first, who).await, ["tester tester on"]);
     for sql in [
         "create role tester login",

@@ -84,7 +84,7 @@ async fn what_is_not_committed_never_happened() {
     let transaction = client.transaction().await.unwrap();
     transaction.execute("insert into t values (2, 'b')", &[]).await.unwrap();
     transaction.commit().await.unwrap();
-    // An error in a string of statements takes all of it back; a block of its own inside keeps what it committed.
+    // An error rolls back the whole query string, except for explicit blocks in it that already committed.
     assert!(
         client.batch_execute("insert into t values (3, 'c'); insert into t values (2, 'd')").await.is_err()
     );
@@ -92,7 +92,7 @@ async fn what_is_not_committed_never_happened() {
     let string = "begin; insert into t values (4, 'e'); commit; insert into t values (5, 'f'); select 1/0";
     assert!(client.batch_execute(string).await.is_err());
     assert_eq!(count(&client).await, 2);
-    // A session that goes away leaves nothing behind.
+    // A session that disconnects has its transaction rolled back.
     {
         let gone = front.connect().await;
         gone.batch_execute("begin; insert into t values (6, 'g')").await.unwrap();
@@ -111,7 +111,7 @@ async fn a_pipeline_is_one_transaction_up_to_sync() {
     let prepare = parse("i", "insert into t values ($1, 'x')");
     let (tags, _) = raw.ask(&[prepare, insert("1"), insert("2"), sync()].concat()).await;
     assert_eq!(tags, "12C2CZ");
-    // The third takes the first two of its pipeline with it.
+    // The third insert fails and rolls back the first two of its pipeline.
     let (tags, said) = raw.ask(&[insert("3"), insert("4"), insert("1"), insert("5"), sync()].concat()).await;
     assert_eq!((tags.as_str(), said[5].field('C').as_deref()), ("2C2C2EZ", Some("23505")));
     assert_eq!(count(&client).await, 2);
@@ -166,7 +166,7 @@ async fn a_portal_is_fetched_in_parts() {
     raw.ask(&query("commit")).await;
     let (_, said) = raw.ask(&[execute("p", 2), sync()].concat()).await;
     assert_eq!(said[0].field('C').as_deref(), Some("34000"));
-    // Outside a block it ends with its Sync.
+    // Outside a block, a portal is closed at Sync.
     let whole = [parse("", "select id from t"), bind("", "", &[]), execute("", 1), sync()].concat();
     assert_eq!(raw.ask(&whole).await.0, "12DsZ");
     assert_eq!(raw.ask(&[execute("", 1), sync()].concat()).await.0, "EZ");
@@ -219,20 +219,20 @@ async fn copy_in_takes_rows_in_both_protocols() {
     feed(sink.as_mut(), &["1\ta\n2\t", "\\N\n3\tc"]).await;
     assert_eq!(sink.as_mut().finish().await.unwrap(), 3);
     assert_eq!(count(&client).await, 3);
-    // The simple protocol: one row a message and the end mark, as pgbench does.
+    // The simple protocol: one row per message and the end-of-data marker, as pgbench sends them.
     let (mut raw, _) = Raw::session(front.addr, &[]).await;
     raw.send(&query("copy t (id, name) from stdin with (freeze off)")).await;
     assert_eq!(raw.next().await.unwrap().tag, 'G');
     let data = [message('d', b"4\td\n"), message('d', b"5\te\n"), message('d', b"\\.\n"), message('c', b"")];
     let (tags, said) = raw.ask(&data.concat()).await;
     assert_eq!((tags.as_str(), said[0].text().as_str()), ("CZ", "COPY 2"));
-    // An error in the data, and data still under way: skipped, and nothing stays.
+    // After an error in the data, the data still in flight is skipped and no rows are kept.
     raw.send(&query("copy t (id, name) from stdin")).await;
     raw.next().await.unwrap();
     let bad = [message('d', b"6\tf\nx\tg\n"), message('d', b"7\th\n"), message('c', b"")];
     let (_, said) = raw.ask(&bad.concat()).await;
     assert_eq!(said[0].field('C').as_deref(), Some("22P02"));
-    // The client gives up.
+    // The client aborts with CopyFail.
     raw.send(&query("copy t (id, name) from stdin")).await;
     raw.next().await.unwrap();
     let (_, said) = raw.ask(&[message('d', b"8\ti\n"), message('f', b"enough\0")].concat()).await;
@@ -266,7 +266,7 @@ async fn a_waiting_statement_can_be_cancelled() {
     let cancel = waiter.cancel_token();
     let blocked = tokio::spawn(async move {
         let error = waiter.execute("update t set name = 'c' where id = 1", &[]).await.unwrap_err();
-        // The session goes on.
+        // The session is still usable.
         waiter.simple_query("select 1").await.unwrap();
         code(&error).to_owned()
     });
@@ -274,7 +274,7 @@ async fn a_waiting_statement_can_be_cancelled() {
     assert!(!blocked.is_finished(), "the row is locked");
     cancel.cancel_query(tokio_postgres::NoTls).await.unwrap();
     assert_eq!(in_time(blocked).await.unwrap(), "57014");
-    // A timeout does the same by itself.
+    // A statement timeout has the same effect as a cancel request.
     let hasty = front.connect().await;
     hasty.batch_execute("set statement_timeout = '50ms'").await.unwrap();
     let error = in_time(hasty.execute("update t set name = 'd' where id = 1", &[])).await.unwrap_err();
@@ -366,7 +366,7 @@ async fn a_text_parsed_again_uses_its_plan_with_the_same_declared_types() {
         let (tags, said) = raw.ask(&whole).await;
         assert_eq!((tags.as_str(), &said[2].body[6..]), ("12DCZ", &b"a"[..]));
     }
-    // int8 declared: another plan, whose parameter is described as such.
+    // Declaring int8 gives a different plan, whose parameter is described as int8.
     let mut body = [&b"\0"[..], sql.as_bytes(), &[0, 0, 1, 0, 0, 0, 20]].concat();
     body = message('P', &body);
     let (tags, said) = raw.ask(&[body, describe('S', ""), sync()].concat()).await;

@@ -1,4 +1,4 @@
-//! What stops a statement, wherever it is, and what a long one leaves to the others.
+//! Tests that statements can be interrupted at any point, and that long statements do not starve other sessions.
 
 use std::time::{Duration, Instant};
 
@@ -8,13 +8,13 @@ use tokio_postgres::error::SqlState;
 use crate::harness::{Front, in_time};
 use crate::raw::{Raw, query};
 
-/// A statement that is stopped has to be over so long after that. 100 ms on a machine that is not busy with other tests.
+/// The time within which an interrupted statement must end. It takes 100 ms on an otherwise idle machine.
 const SOON: Duration = Duration::from_secs(1);
 
-/// What is too slow is tried again: a busy machine is slow now and then, a statement that does not listen always is.
+/// The number of attempts. A busy machine is slow occasionally, but a statement that ignores interrupts is always slow.
 const TRIES: usize = 4;
 
-/// Statements that take minutes, each in a loop of its own.
+/// Statements that run for minutes, each in a different executor loop.
 const LONG: [&str; 16] = [
     "select count(*) from generate_series(1, 100000) a, generate_series(1, 100000) b where a + b = 7",
     "select count(*) from generate_series(1, 100000) a join generate_series(1, 100000) b on a % 2 = b % 2",
@@ -39,7 +39,7 @@ async fn code(client: &Client, sql: &str) -> String {
     error.code().map_or("none", SqlState::code).to_owned()
 }
 
-/// `run` stops the statement, and says how it ended and since when it had to.
+/// Checks that a statement ends promptly. `run` interrupts it and returns its outcome and the time of the interrupt.
 async fn ends_soon(sql: &str, run: impl AsyncFn() -> (String, Instant)) {
     let mut took = Vec::new();
     for _ in 0..TRIES {
@@ -81,7 +81,7 @@ async fn a_timeout_ends_a_statement_wherever_it_is() {
         })
         .await;
     }
-    // Each statement of a string has its own time.
+    // Each statement of a query string has its own timeout.
     client.batch_execute("select 1; select 2").await.unwrap();
 }
 
@@ -120,7 +120,7 @@ async fn a_commit_that_waits_for_a_quorum_is_never_called_done_when_it_is_stoppe
     };
     assert_eq!(tokio::join!(code(&client, "insert into t values (-3)"), cancel).0, "08007");
     front.store.hold_vdl(false);
-    // The records were in the log, and the session goes on.
+    // The commit records were already in the log, and the session is still usable.
     let rows = client.query_one("select count(*) from t where id < 0", &[]).await.unwrap();
     assert_eq!(rows.get::<_, i64>(0), 3);
 }
@@ -140,7 +140,7 @@ async fn a_statement_ends_when_its_client_is_gone() {
     assert!(started.elapsed() < SOON, "{:?}", started.elapsed());
 }
 
-/// The time within which 99 of 100 point selects of six sessions are answered.
+/// Returns the 99th percentile latency of point selects from six sessions.
 async fn p99(front: &Front, rounds: usize) -> Duration {
     let mut sessions = Vec::new();
     for _ in 0..6 {
@@ -186,6 +186,6 @@ async fn point_selects_go_on_beside_long_statements() {
         assert!(in_time(statement).await.unwrap().is_err());
     }
     println!("p99 of point selects: {alone:?} alone, {beside:?} beside three long statements");
-    // Far above what it is on a quiet machine, and far below what a thread that is not shared by time gives.
+    // The limit is far above the latency on an idle machine, and far below the latency without time slicing.
     assert!(beside < Duration::from_millis(50).max(10 * alone), "{alone:?} alone, {beside:?} beside");
 }

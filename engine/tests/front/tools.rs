@@ -1,4 +1,4 @@
-//! psql and pgbench as they are installed. Where they are not, a line says so and the test passes.
+//! Tests with the installed psql and pgbench. If they are missing, the tests print a note and pass.
 
 use std::process::Stdio;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use tokio::process::Command;
 
 use crate::harness::Front;
 
-/// What a tool printed, and whether it was content.
+/// A tool's output, and whether it succeeded.
 pub(crate) struct Printed {
     pub(crate) ok: bool,
     pub(crate) out: String,
@@ -66,10 +66,10 @@ async fn pgbench_runs_in_every_mode_without_an_error() {
     let front = Front::start().await;
     let Some(made) = run(&front, "pgbench", &["-i", "-s", "1", "-q"]).await else { return };
     assert!(made.ok, "{}", made.errors);
-    // Again, over the tables that are there.
+    // Initialize again, over the existing tables.
     let made = run(&front, "pgbench", &["-i", "-s", "1", "-q", "--foreign-keys"]).await.expect("installed");
     assert!(made.ok, "{}", made.errors);
-    // Without -n it vacuums, and truncates the history.
+    // Without -n, pgbench vacuums and truncates its history table.
     let ran = run(&front, "pgbench", &["-t", "1"]).await.expect("installed");
     assert!(ran.ok, "{}", ran.errors);
     for mode in ["simple", "extended", "prepared"] {

@@ -1,4 +1,4 @@
-//! Types that users made, through real clients: what they are described as, and how their values travel in both formats.
+//! Tests user-defined types through real clients: how they are described, and their text and binary formats.
 
 use std::error::Error;
 
@@ -9,7 +9,7 @@ use tokio_postgres::types::{FromSql, IsNull, Kind, ToSql, Type, to_sql_checked};
 use crate::harness::Front;
 use crate::raw::{Raw, bind, describe, execute, parse, sync};
 
-/// A label as the binary format has it.
+/// An enum label in binary format.
 #[derive(Debug, PartialEq)]
 struct Label(String);
 
@@ -62,7 +62,7 @@ async fn a_driver_knows_an_enum_by_its_oid_and_its_labels() {
     assert_eq!(got, [(label("ok"), 1), (label("happy"), 0)]);
     assert_eq!(rows[0].columns()[0].type_().oid(), ty.oid());
 
-    // A statement that is older than a label takes it.
+    // A statement prepared before a label was added accepts that label.
     let other = front.connect().await;
     other.batch_execute("alter type mood add value 'angry' before 'sad'").await.unwrap();
     client.execute(&insert, &[&9i32, &label("angry")]).await.unwrap();

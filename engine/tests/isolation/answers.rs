@@ -1,5 +1,5 @@
-//! Statements that do not fit their memory, beside PostgreSQL 15 where it is installed: joins, set operations, groups and lists
-//! of random rows come to the same.
+//! Compares statements that spill to disk (joins, set operations, grouping and IN lists over random rows) with PostgreSQL 15, if
+//! it is installed.
 
 use tokio_postgres::{Client, SimpleQueryMessage};
 
@@ -13,7 +13,7 @@ const SETUP: &[&str] = &[
      case when n % 11 = 0 then null else repeat('s', n % 90) end, n % 37 from generate_series(1, 3000) n",
     "insert into r select n, case when n % 7 = 0 then null when n % 50 = 0 then 1 else (n * 104729) % 900 end, n % 9, \
      case when n % 17 = 0 then null else repeat('s', n % 70) end, n % 41 from generate_series(1, 2000) n",
-    // The least that can be set: every one of these is several times as much.
+    // These are the minimum settings, and every query needs several times as much memory.
     "set work_mem = '64kB'",
     "set hash_mem_multiplier = 1",
 ];
@@ -49,7 +49,7 @@ const QUERIES: &[&str] = &[
     "update l set v = v + 1 returning id, s, v",
 ];
 
-/// These fit.
+/// IN subqueries that fit in memory.
 const LISTS: &[&str] = &[
     "select id from l where k in (select k from r)",
     "select count(*) from l where k not in (select k from r)",
@@ -57,7 +57,7 @@ const LISTS: &[&str] = &[
     "select id, k in (select b from r where b > 3), null in (select id from r where id < 0) from l",
 ];
 
-/// Where an index leads to the values of a list.
+/// The setup for IN lists whose values are looked up in an index.
 const INDEXED: &[&str] = &[
     "create table t (id int primary key, k int, b bigint, n numeric, c char(6), s text, v int)",
     "create index on t (k desc nulls last, s)",

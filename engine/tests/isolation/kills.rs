@@ -1,4 +1,4 @@
-//! Engines killed while their clients write: whatever was answered before is there for the next engine, each time.
+//! Kills engines while clients write, and checks that the next engine has every acknowledged commit.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};

@@ -1,12 +1,13 @@
-//! What concurrent transactions may see and do to each other, over real connections: golden scripts, and histories of many
-//! clients that are searched for anomalies (`append`), and random schedules beside PostgreSQL (`schedules`). Beside it, too:
-//! what single statements say that do not fit their memory (`answers`).
+//! Isolation tests over real connections: scripts with expected output, histories of many clients that are searched for anomalies
+//! (`append`), and random schedules compared with PostgreSQL (`schedules`). `answers` also compares statements that spill to disk
+//! with PostgreSQL.
 //!
-//! One file in `scripts/` is one story: what is there at first, the steps of its sessions, and for each isolation level
-//! what came of every step. `UPDATE_SCRIPTS=1` writes what came instead of comparing; read the difference before it is
-//! kept. A step that waits is seen by the engine's own count of waiting transactions, so nothing here depends on time.
+//! Each file in `scripts/` is one scenario: the setup, the steps of its sessions, and the result of every step at each isolation
+//! level. `UPDATE_SCRIPTS=1` records the results instead of comparing them; review the diff before committing it. A blocked step
+//! is detected from the engine's count of waiting transactions, so the tests do not depend on timing.
 //!
-//! PostgreSQL 15 plays `scripts/` in the same way. `stricter/` has the stories in which it leaves a damaged catalog, and Sextant waits.
+//! PostgreSQL 15 runs `scripts/` in the same way. `stricter/` has the scenarios in which PostgreSQL corrupts its catalog and
+//! Sextant waits instead.
 
 mod answers;
 mod append;
@@ -24,7 +25,7 @@ use std::path::PathBuf;
 use player::Stage;
 use script::Script;
 
-/// Every script in a folder: its path and its text.
+/// Returns the path and text of every script in a folder.
 fn scripts_in(folder: &str) -> Vec<(PathBuf, String)> {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/isolation").join(folder);
     let entries = std::fs::read_dir(folder).expect("the scripts");

@@ -1,4 +1,4 @@
-//! Plays a script: each session is a connection; a step that must wait is left alone until another step frees it.
+//! Runs a script with one connection per session. A blocked step stays pending until another step unblocks it.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -26,10 +26,10 @@ impl Stage {
         Stage::over(MemoryStore::new()).await
     }
 
-    /// What the next engine makes of this one's volume, were it killed now.
+    /// Simulates a kill, and starts a new engine on what is durable in this one's volume.
     pub(crate) async fn after_kill(&self) -> Stage {
-        // Clients go on meanwhile. Held, the store keeps every version that is durable at this moment; otherwise a page that
-        // is written between the look at the VDL and the copy would be missing from the copy.
+        // Clients keep running. Holding the VDL makes the store retain every version that is durable now. Otherwise a page written
+        // between reading the VDL and copying would be missing from the copy.
         self.store.hold_vdl(true);
         let after = self.store.crash();
         self.store.hold_vdl(false);
@@ -64,12 +64,12 @@ impl Place for Stage {
     }
 }
 
-/// Where a script is played.
+/// A server on which scripts can run.
 pub(crate) trait Place {
-    /// A new session.
+    /// Opens a new session.
     async fn connect(&self) -> Arc<Client>;
 
-    /// How many sessions wait for another one.
+    /// Returns the number of sessions that are waiting for another session.
     async fn waiting(&self) -> usize;
 }
 
@@ -78,7 +78,7 @@ struct Seat {
     pending: Option<JoinHandle<String>>,
 }
 
-/// What came of a script at a level, as it stands in the file.
+/// Runs a script at an isolation level and returns its results in the file's format.
 pub(crate) async fn play(place: &impl Place, script: &Script, level: &str) -> String {
     let setup = place.connect().await;
     for sql in &script.setup {
@@ -126,12 +126,12 @@ async fn finished(seat: &mut Seat) -> Option<String> {
     Some(task.await.expect("a step does not panic"))
 }
 
-/// Until every step that is under way has ended or waits for another session.
+/// Waits until every running step has finished or is blocked by another session.
 async fn settle(place: &impl Place, seats: &mut BTreeMap<char, Seat>) {
     let settled = async {
         loop {
             let running = |seat: &&Seat| seat.pending.as_ref().is_some_and(|task| !task.is_finished());
-            // Counted first: who ended in between would make room for one that does not wait.
+            // Count the running steps first. Otherwise a step that finishes in between could hide one that is not blocked.
             let under_way = seats.values().filter(running).count();
             if place.waiting().await == under_way {
                 return;
@@ -142,7 +142,7 @@ async fn settle(place: &impl Place, seats: &mut BTreeMap<char, Seat>) {
     tokio::time::timeout(Duration::from_secs(30), settled).await.expect("every step ends or waits");
 }
 
-/// Rows as `(1,2) (3,4)`, a tag, or `! ` and the SQLSTATE.
+/// Runs a statement and formats its result: rows as `(1,2) (3,4)`, a command tag, or `! ` and the SQLSTATE.
 async fn ask(client: &Client, sql: &str) -> String {
     let messages = match client.simple_query(sql).await {
         Ok(messages) => messages,

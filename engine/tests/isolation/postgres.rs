@@ -1,6 +1,5 @@
-//! The same scripts played by PostgreSQL 15, where it is installed: what is written of them must be what it does, up to the
-//! wording of messages. Of SERIALIZABLE only such stories are told in which it does not matter how much of an index or a
-//! table a reader locks: PostgreSQL locks pages where we lock ranges of keys.
+//! Runs the same scripts on PostgreSQL 15, if it is installed. Its results must match the recorded ones, apart from message texts.
+//! The SERIALIZABLE scenarios avoid depending on lock granularity, because PostgreSQL locks pages where Sextant locks key ranges.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,20 +10,20 @@ use crate::player::{Place, play};
 use crate::postgres_server::PostgresServer;
 use crate::script::Script;
 
-/// PostgreSQL looks for a deadlock once a wait is so old; until then a victim looks like one that waits.
+/// PostgreSQL's `deadlock_timeout`. Until it expires, a deadlock victim looks like a waiting session.
 const DEADLOCK_MS: u64 = 20;
 
-/// A server of its own; it ends with the value.
+/// A temporary PostgreSQL server, stopped on drop.
 pub(crate) struct Postgres(PostgresServer);
 
 impl Postgres {
-    /// None, with a line that says so, where PostgreSQL 15 is not installed.
+    /// Starts the server. Prints a note and returns `None` if PostgreSQL 15 is not installed.
     pub(crate) async fn start_if_installed() -> Option<Postgres> {
         PostgresServer::start_if_installed("tester", &[&format!("deadlock_timeout={DEADLOCK_MS}ms")])
             .map(Postgres)
     }
 
-    /// A new database, with these of the planner's settings off.
+    /// Creates a database with the planner settings in `off` disabled.
     pub(crate) async fn hall(&self, name: &str, off: &[&str]) -> Hall<'_> {
         let watch = self.try_connect("postgres").await.expect("connected");
         watch.batch_execute(&format!("create database {name}")).await.expect("a database");
@@ -59,7 +58,7 @@ impl Place for Hall<'_> {
     async fn waiting(&self) -> usize {
         let seen = self.count().await;
         if seen > 0 {
-            // Who closed a cycle is found to be a victim by now, and does not wait.
+            // After this delay a deadlock victim has been aborted and no longer counts as waiting.
             tokio::time::sleep(Duration::from_millis(3 * DEADLOCK_MS)).await;
             return self.count().await;
         }
@@ -76,7 +75,7 @@ impl Hall<'_> {
     }
 }
 
-/// Without the words of errors.
+/// Removes the error message texts from an outcome, leaving the SQLSTATEs.
 pub(crate) fn plain(outcome: &str) -> String {
     let line = |line: &str| match line.split_once(" -> ! ") {
         Some((step, error)) => format!("{step} -> ! {}", error.split(' ').next().unwrap_or_default()),

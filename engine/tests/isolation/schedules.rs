@@ -1,15 +1,14 @@
-//! Random schedules of two to four sessions, over one table or over two of which one refers to the other, played here and by
-//! PostgreSQL 15: step by step the same rows, tags and SQLSTATEs, the same steps that wait and the same that go on.
+//! Runs random schedules of two to four sessions on Sextant and PostgreSQL 15, over one table or two with a foreign key. Each step
+//! must return the same rows, tags and SQLSTATEs, and must block and resume in the same way.
 //!
-//! A schedule is drawn from its seed alone, so a seed names it for good. `SEXTANT_SCHEDULES=0..2000` plays others than the
-//! ordinary run. What differs is printed as a script: made smaller, it belongs into `scripts/`.
+//! A schedule depends only on its seed. `SEXTANT_SCHEDULES=0..2000` selects other seeds than the default ones. A schedule that
+//! differs is printed as a script, which should be minimized and added to `scripts/`.
 //!
-//! Statements reach rows in the order of their ids on both sides (PostgreSQL is kept from scanning its heap), since who is
-//! waited for first depends on it.
+//! Both servers visit rows in id order (heap scans are disabled on PostgreSQL), because the order decides which lock is waited for
+//! first.
 //!
-//! PostgreSQL does not always do the same: whom an end wakes first of two who wait for the same row is up to the system. So a
-//! schedule that differs is played by it again, some times; it must do once what is done here.
-//! docs/testing.md tells more.
+//! PostgreSQL is not deterministic: when two sessions wait for the same row, the operating system decides which wakes first. So a
+//! schedule that differs is rerun on PostgreSQL several times, and one run must match. See docs/testing.md.
 
 use std::ops::Range;
 
@@ -18,15 +17,15 @@ use crate::postgres::{self, Postgres};
 use crate::script::Script;
 
 const ORDINARY: Range<u64> = 0..40;
-/// Where one end wakes two who wait for the same row, PostgreSQL does not say who is first: it does now one, now the other.
-/// What comes here must be what it does in one of so many rounds; the first one is enough but for few seeds (27).
+/// The number of PostgreSQL runs of which one must match, because its wake-up order for waiters on the same row varies. The first
+/// run matches for all but a few seeds (27).
 const ROUNDS: usize = 20;
 const STEPS: usize = 22;
 
-/// What the ordinary run must have come across, or it would show little.
+/// The outcomes that the default run must produce at least once, to show that it has enough coverage.
 const REACHED: [&str; 7] = ["-> waits", "goes on", "! 23505", "! 25P02", "! 40001", "! 40P01", "! 55P03"];
 
-/// The same where there are foreign keys.
+/// The outcomes that the default run with foreign keys must produce at least once.
 const REFERRING_REACHED: [&str; 4] = ["-> waits", "goes on", "! 23503", "! 40001"];
 
 const SETUP: [&str; 2] = [
@@ -34,7 +33,7 @@ const SETUP: [&str; 2] = [
     "insert into t values (1, 10), (2, 20), (3, 30), (4, 40)",
 ];
 
-/// SplitMix64.
+/// A SplitMix64 random number generator.
 struct Random(u64);
 
 impl Random {
@@ -77,7 +76,7 @@ fn statement(random: &mut Random) -> String {
     }
 }
 
-/// The same of two tables, one of which refers to the other, or of a table that refers to itself.
+/// Returns a random statement on two tables with a foreign key, or on a self-referencing table.
 fn referring_statement(random: &mut Random) -> String {
     let (id, key) = (1 + random.below(5), 1 + random.below(5));
     match random.below(28) {
@@ -105,7 +104,7 @@ fn referring_statement(random: &mut Random) -> String {
     }
 }
 
-/// The tables of a seed that has foreign keys: the actions, and when they are asked, are drawn.
+/// Returns the setup for a schedule with foreign keys, with random referential actions and deferral.
 fn referring_setup(random: &mut Random) -> Vec<String> {
     let actions = ["no action", "restrict", "cascade", "set null", "set default"];
     let (delete, update) = (random.pick(&actions), random.pick(&actions));
@@ -122,7 +121,7 @@ fn referring_setup(random: &mut Random) -> Vec<String> {
     ]
 }
 
-/// The statements of [`statement`], and one time in four DDL on their table.
+/// Returns a statement from [`statement`] or, one time in four, DDL on its table.
 fn statement_or_ddl(random: &mut Random) -> String {
     if random.below(4) > 0 {
         return statement(random);
@@ -147,7 +146,7 @@ const PARTITIONED_SETUP: [&str; 4] = [
     "insert into t values (1, 10), (2, 20), (4, 40), (5, 50)",
 ];
 
-/// The statements of [`statement`], and one time in four a change of a key that moves its row to the other partition.
+/// Returns a statement from [`statement`] or, one time in four, a key update that moves a row to the other partition.
 fn statement_or_move(random: &mut Random) -> String {
     if random.below(4) > 0 {
         return statement(random);
@@ -157,11 +156,11 @@ fn statement_or_move(random: &mut Random) -> String {
     format!("update t set id = {to} where id = {from}")
 }
 
-/// What schedules are made of.
+/// A family of schedules: its setup and statement generators.
 struct Kind {
     setup: fn(&mut Random) -> Vec<String>,
     statement: fn(&mut Random) -> String,
-    /// Read when all is over.
+    /// The tables that are read at the end.
     tables: &'static [&'static str],
 }
 
@@ -174,7 +173,8 @@ const WITH_DDL: Kind = Kind { statement: statement_or_ddl, ..PLAIN };
 const PARTITIONED: Kind =
     Kind { setup: |_| PARTITIONED_SETUP.map(str::to_owned).to_vec(), statement: statement_or_move, ..PLAIN };
 
-/// The script of a seed. Each session begins, and begins anew after its end; at last all end and what is left is read.
+/// Generates the script for a seed. Each session starts a new transaction whenever its last one ends. Finally all sessions commit
+/// and the tables are read.
 fn schedule(kind: &Kind, seed: u64) -> String {
     let mut random = Random(seed);
     let sessions = &['a', 'b', 'c', 'd'][..2 + random.below(3) as usize];
@@ -195,7 +195,7 @@ fn schedule(kind: &Kind, seed: u64) -> String {
             text.push_str(&format!("    {session}: begin isolation level {{level}}\n"));
         }
     }
-    // An end frees at least one of those who wait, so as many rounds as sessions end them all.
+    // Each round unblocks at least one waiting session, so one round per session ends them all.
     for _ in sessions {
         for session in sessions {
             text.push_str(&format!("    {session}: commit\n"));
@@ -214,7 +214,7 @@ fn seeds() -> Range<u64> {
     from.parse().expect("the first seed")..to.parse().expect("the seed behind the last one")
 }
 
-/// Plays all seeds of a kind here and there, and gives what came here.
+/// Runs all seeds of a family on both servers and returns Sextant's results.
 async fn compare(kind: &Kind, name: &str) -> Option<String> {
     let postgres = Postgres::start_if_installed().await?;
     let (mut wrong, mut all) = (Vec::new(), String::new());

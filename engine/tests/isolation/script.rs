@@ -1,14 +1,14 @@
-//! The format of a script.
+//! The format of an isolation test script.
 //!
 //! ```text
-//! # What the story is about.
+//! # What the scenario tests.
 //!
 //! setup
 //!     create table test (id int primary key, value int)
 //! steps
 //!     a: begin isolation level {level}
 //!     a: select * from test
-//!     b!: update test set value = 0 -- a step that ends by itself, if late
+//!     b!: update test set value = 0 -- a step that finishes on its own after a delay
 //!
 //! read committed
 //!     a: begin isolation level read committed -> BEGIN
@@ -17,15 +17,15 @@
 
 /// A step of a session.
 pub(crate) struct Step {
-    /// As the file spells the session.
+    /// The session's name as written in the file.
     pub(crate) name: String,
     pub(crate) session: char,
-    /// It ends by itself: a timeout is waited for.
+    /// Whether the step finishes on its own, such as by a timeout, and so is awaited.
     pub(crate) ends: bool,
     pub(crate) sql: String,
 }
 
-/// A script, without what came of it.
+/// A parsed script without its recorded results.
 pub(crate) struct Script {
     about: Vec<String>,
     pub(crate) setup: Vec<String>,
@@ -69,7 +69,7 @@ impl Script {
         self.levels.iter().map(String::as_str)
     }
 
-    /// The part that is not outcome, as it stands in the file.
+    /// Returns the script's text without the results, in the file's format.
     pub(crate) fn head(&self) -> String {
         let mut out = String::new();
         for line in &self.about {

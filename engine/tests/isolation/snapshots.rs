@@ -1,10 +1,10 @@
-//! Which sessions hold back vacuum: who reads, and who may still read as of then; nobody else.
+//! Tests that vacuum is held back only by sessions that are reading or may still read from their snapshot.
 
 use std::time::Duration;
 
 use crate::player::Stage;
 
-/// Waits until no snapshot is in use; the passes in the background take some now and then.
+/// Waits until no snapshot is in use. Background tasks take snapshots briefly from time to time.
 async fn let_go(stage: &Stage) -> bool {
     for _ in 0..400 {
         if stage.database.txns.oldest_snapshot().is_none() {

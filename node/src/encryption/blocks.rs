@@ -1,12 +1,12 @@
-//! Encrypted blocks on a device: AES-256-XTS, the mode that disks are encrypted with. A block is as long as it was, has its own
-//! place in each file, and a part of it that is torn or damaged spoils 16 bytes and no more; that they are spoilt is for the
-//! checksums inside to find.
+//! Block encryption with AES-256-XTS, the standard mode for disks. Ciphertext has the same length as plaintext and is tied to its
+//! file and offset. Torn or damaged data corrupts only the 16-byte units that it touches, and the checksums inside the block
+//! detect that.
 //!
-//! A sector that was never written is zeros on the device and reads as zeros: files are made of zeros, and parts of them given back.
-//! Whoever sees the device learns where nothing was written, and nothing of what was: zeros that are written are encrypted as
-//! anything else.
+//! A sector that was never written is zeros on the device and reads as zeros, because files start zero-filled and parts of them
+//! are deallocated. An attacker with the device learns which sectors are unwritten, but nothing about the contents: written zeros
+//! are encrypted like any other data.
 //!
-//! The cipher is called through AWS-LC's C interface: its safe one in Rust has no XTS.
+//! The cipher is called through AWS-LC's C interface, because its safe Rust interface has no XTS.
 
 use std::ffi::c_int;
 use std::io;
@@ -18,18 +18,18 @@ use aws_lc_sys::{
     EVP_aes_256_xts,
 };
 
-/// Bytes that are encrypted as one.
+/// The size of an XTS data unit, in bytes.
 pub const BLOCK: usize = 4096;
-/// Bytes that a device writes whole, or not at all.
+/// The number of bytes that a device writes atomically.
 const SECTOR: usize = 512;
 const ZEROS: [u8; BLOCK] = [0; BLOCK];
 
-/// Makes the same block another one in each file.
+/// The per-file part of the XTS tweak, which makes identical blocks encrypt differently in different files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FileTweak([u8; 8]);
 
 impl FileTweak {
-    /// Of the file of this name.
+    /// Derives the tweak from a file's name.
     #[must_use]
     pub fn of(name: &str) -> FileTweak {
         let hash = digest(&SHA256, name.as_bytes());
@@ -46,7 +46,7 @@ impl FileTweak {
     }
 }
 
-/// See the module.
+/// An AES-256-XTS cipher for file blocks.
 #[derive(Debug)]
 pub struct BlockCipher {
     encrypt: Context,
@@ -54,12 +54,12 @@ pub struct BlockCipher {
 }
 
 impl BlockCipher {
-    /// With the two keys of XTS.
+    /// Creates a cipher from the two XTS keys.
     pub fn new(keys: &[u8; 64]) -> io::Result<BlockCipher> {
         Ok(BlockCipher { encrypt: Context::new(keys, true)?, decrypt: Context::new(keys, false)? })
     }
 
-    /// Encrypts whole blocks, which go to `offset` of the file, into as many bytes elsewhere.
+    /// Encrypts whole blocks destined for `offset` of the file into `into`, which must have the same length.
     pub fn encrypt(&mut self, file: FileTweak, offset: u64, plain: &[u8], into: &mut [u8]) -> io::Result<()> {
         assert_eq!(
             (plain.len(), plain.len() % BLOCK, offset % BLOCK as u64),
@@ -92,33 +92,33 @@ impl BlockCipher {
     }
 }
 
-/// A bit for each sector of a block that was never written.
+/// Returns a bit mask of the block's sectors that were never written.
 fn unwritten(block: &[u8]) -> u8 {
-    // Most blocks were written, and their sectors begin with something else.
+    // Check the first 16 bytes first, which quickly rules out written sectors.
     let begins = |at: &usize| block[*at..at + 16] == ZEROS[..16];
     let sectors = (0..BLOCK).step_by(SECTOR).enumerate().filter(|(_, at)| begins(at));
     sectors.filter(|(_, at)| block[*at..at + SECTOR] == ZEROS[..SECTOR]).fold(0, |bits, (n, _)| bits | 1 << n)
 }
 
-/// AWS-LC's state of one direction, which clears the keys when it is freed.
+/// An AWS-LC cipher context for one direction. Freeing it clears the keys.
 #[derive(Debug)]
 struct Context(NonNull<EVP_CIPHER_CTX>);
 
-// SAFETY: it belongs to no thread, and whoever changes it has it exclusively.
+// SAFETY: the context is not tied to a thread, and it is only modified with exclusive access.
 unsafe impl Send for Context {}
 
 impl Context {
     fn new(keys: &[u8; 64], is_encrypting: bool) -> io::Result<Context> {
-        // SAFETY: takes nothing; null is looked for.
+        // SAFETY: the call takes no arguments, and its result is checked for null.
         let context = NonNull::new(unsafe { EVP_CIPHER_CTX_new() }).ok_or(io::ErrorKind::OutOfMemory)?;
         let context = Context(context);
-        // SAFETY: takes nothing and returns something static.
+        // SAFETY: the call takes no arguments and returns a pointer to static data.
         let cipher = unsafe { EVP_aes_256_xts() };
         context.init(cipher, keys.as_ptr(), null(), c_int::from(is_encrypting))?;
         Ok(context)
     }
 
-    /// `cipher`, `keys` and `tweak` are null, or the cipher, 64 bytes and 16 bytes.
+    /// Initializes the context. Each of `cipher`, `keys` (64 bytes) and `tweak` (16 bytes) must be valid or null.
     fn init(
         &self,
         cipher: *const EVP_CIPHER,
@@ -126,18 +126,18 @@ impl Context {
         tweak: *const u8,
         direction: c_int,
     ) -> io::Result<()> {
-        // SAFETY: the context is alive and used by nobody else; the cipher reads its 64 and 16 bytes, if it is given any.
+        // SAFETY: the context is valid and not shared. The call reads 64 key bytes and 16 tweak bytes only from non-null pointers.
         let done = unsafe { EVP_CipherInit_ex(self.0.as_ptr(), cipher, null_mut(), keys, tweak, direction) };
         if done == 1 { Ok(()) } else { Err(failed()) }
     }
 
-    /// One block, from elsewhere or in place.
+    /// Encrypts or decrypts one block into `to`, in place if `from` is `None`.
     fn run(&mut self, tweak: &[u8; 16], from: Option<&[u8]>, to: &mut [u8]) -> io::Result<()> {
         self.init(null(), null(), tweak.as_ptr(), -1)?;
         let (mut len, whole) = (0, to.len() as c_int);
         let from = from.map(|from| from[..to.len()].as_ptr());
         let to = to.as_mut_ptr();
-        // SAFETY: as many bytes are read as written, in the same place or in another.
+        // SAFETY: both buffers have `whole` bytes, and they are either identical or disjoint.
         let done = unsafe {
             EVP_CipherUpdate(self.0.as_ptr(), to, &mut len, from.unwrap_or(to.cast_const()), whole)
         };
@@ -147,13 +147,13 @@ impl Context {
 
 impl Drop for Context {
     fn drop(&mut self) {
-        // SAFETY: made by `new`, and freed here alone.
+        // SAFETY: the context was allocated by `new` and is freed only here.
         unsafe { EVP_CIPHER_CTX_free(self.0.as_ptr()) }
     }
 }
 
 fn failed() -> io::Error {
-    io::Error::other("AES-256-XTS refuses to work")
+    io::Error::other("AES-256-XTS operation failed")
 }
 
 #[cfg(test)]
@@ -168,7 +168,7 @@ mod tests {
         BlockCipher::new(&keys()).expect("two keys")
     }
 
-    /// Zeros but for the start: what most blocks end with.
+    /// Returns blocks that start with `mark` and end in zeros, like most real blocks.
     fn plain(mark: u8, blocks: usize) -> Vec<u8> {
         let mut bytes = vec![0; blocks * BLOCK];
         bytes.chunks_mut(BLOCK).for_each(|block| block[..2000].fill(mark));

@@ -1,7 +1,7 @@
-//! The keys that data is encrypted with: random, one set for each folder, stored in it wrapped by the master key (RFC 3394). Another
-//! master key means that this one small file is written anew, and no data.
+//! The data encryption keys: one random set per data folder, stored there wrapped by the master key (RFC 3394). Rotating the
+//! master key rewrites only this small file.
 //!
-//! `encryption.json` is also in `docs/formats/encryption.md`.
+//! `docs/formats/encryption.md` describes `encryption.json`.
 
 use std::io;
 use std::path::Path;
@@ -15,16 +15,16 @@ use crate::identity::write_atomically;
 
 /// Name of the file with the wrapped keys.
 pub const KEY_FILE: &str = "encryption.json";
-/// Bytes for blocks: the two keys of AES-256-XTS.
+/// The size of the two AES-256-XTS keys, in bytes.
 const BLOCKS: usize = 64;
-/// With the key for what is sealed behind them.
+/// The size of all keys: the XTS keys followed by the AES-256-GCM key.
 const BYTES: usize = BLOCKS + 32;
-/// What wrapping adds: a check that tells a wrong master key.
+/// The size of the wrapped keys. The 8 extra bytes are an integrity check that detects a wrong master key.
 const WRAPPED: usize = BYTES + 8;
 const VERSION: u32 = 1;
 const CIPHER: &str = "AES-256-XTS";
 
-/// See the module.
+/// The encryption keys of one data folder.
 pub struct DataKey(Zeroizing<[u8; BYTES]>);
 
 impl std::fmt::Debug for DataKey {
@@ -42,7 +42,7 @@ struct Stored {
 }
 
 impl DataKey {
-    /// New keys.
+    /// Generates new random keys.
     #[must_use]
     pub fn random() -> DataKey {
         let mut bytes = Zeroizing::new([0; BYTES]);
@@ -50,7 +50,7 @@ impl DataKey {
         DataKey(bytes)
     }
 
-    /// True when a folder has keys, and so is encrypted.
+    /// Whether the folder has a key file, and so is encrypted.
     #[must_use]
     pub fn is_in(dir: &Path) -> bool {
         dir.join(KEY_FILE).exists()
@@ -76,7 +76,7 @@ impl DataKey {
         Ok(DataKey(bytes))
     }
 
-    /// Writes the keys into a folder, wrapped by `master`, in place of what was there. Durable when this returns.
+    /// Durably writes the keys into a folder, wrapped by `master`, replacing any existing key file.
     pub fn save(&self, dir: &Path, master: &MasterKey) -> Result<(), KeyError> {
         let path = dir.join(KEY_FILE);
         let io = |source| KeyError::Io { path: path.clone(), source };
@@ -91,18 +91,18 @@ impl DataKey {
             .map_err(io)
     }
 
-    /// For blocks that are written in place.
+    /// Returns the cipher for blocks that are written in place.
     pub fn blocks(&self) -> io::Result<BlockCipher> {
         let keys = self.0.first_chunk::<BLOCKS>();
         BlockCipher::new(keys.ok_or(io::ErrorKind::InvalidInput)?)
     }
 
-    /// For what is written whole.
+    /// Returns the cipher for files that are written whole.
     pub fn sealer(&self) -> io::Result<Sealer> {
         Sealer::new(&self.0[BLOCKS..])
     }
 
-    /// Whether these are the same keys.
+    /// Whether the keys equal `other`, compared in constant time.
     #[must_use]
     pub fn is_same(&self, other: &DataKey) -> bool {
         aws_lc_rs::constant_time::verify_slices_are_equal(&*self.0, &*other.0).is_ok()

@@ -13,14 +13,14 @@ use zeroize::Zeroizing;
 
 use super::KeyError;
 
-/// Bytes of a key.
+/// The size of a master key, in bytes.
 pub const KEY_BYTES: usize = 32;
-/// What a command may take to bring a key.
+/// The timeout for a key command.
 const COMMAND_TIME: Duration = Duration::from_secs(30);
-/// Most bytes that are read where a key is expected.
+/// The maximum number of bytes read from a key file or command.
 const TEXT_BYTES_MAX: u64 = 4096;
 
-/// See the module.
+/// The operator's master key, which wraps the data keys.
 pub struct MasterKey(Zeroizing<[u8; KEY_BYTES]>);
 
 impl std::fmt::Debug for MasterKey {
@@ -29,22 +29,22 @@ impl std::fmt::Debug for MasterKey {
     }
 }
 
-/// Where the key comes from.
+/// The source of the master key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum KeySource {
-    /// A file that holds it.
+    /// A file that contains the key.
     File(PathBuf),
-    /// What a shell runs; the key is its output.
+    /// A shell command that prints the key.
     Command(String),
 }
 
 impl KeySource {
-    /// Reads the key. A command may take half a minute.
+    /// Reads the key. A command times out after 30 seconds.
     pub async fn read(&self) -> Result<MasterKey, KeyError> {
         self.read_within(COMMAND_TIME).await
     }
 
-    /// Reads several keys, one a line.
+    /// Reads several keys, one per line.
     pub async fn read_all(&self) -> Result<Vec<MasterKey>, KeyError> {
         let (text, origin) = self.text(COMMAND_TIME).await?;
         let lines = text.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii).filter(|line| !line.is_empty());
@@ -57,7 +57,7 @@ impl KeySource {
         MasterKey::parse(&text, &origin)
     }
 
-    /// What there is where keys are expected, and what that is called.
+    /// Returns the source's raw content, and a description of the source for error messages.
     async fn text(&self, patience: Duration) -> Result<(Zeroizing<Vec<u8>>, String), KeyError> {
         match self {
             KeySource::File(path) => Ok((read_file(path)?, path.display().to_string())),
@@ -77,10 +77,10 @@ fn read_file(path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyError> {
     Ok(text)
 }
 
-/// What the command prints; else what went wrong, without a word of its output.
+/// Runs the command and returns its output. An error never includes that output.
 async fn output(command: &str, patience: Duration) -> Result<Zeroizing<Vec<u8>>, String> {
     let mut shell = Command::new("sh");
-    // A group of its own, so that what the shell has started ends with it.
+    // Use a new process group, so that the shell's children can be killed with it.
     shell.args(["-c", command]).process_group(0).kill_on_drop(true);
     shell.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut running = shell.spawn().map_err(|error| format!("cannot be started: {error}"))?;
@@ -98,7 +98,7 @@ async fn output(command: &str, patience: Duration) -> Result<Zeroizing<Vec<u8>>,
         Ok(Err(error)) => Err(format!("failed: {error}")),
         Err(_) => {
             if let Some(group) = group.and_then(|id| libc::pid_t::try_from(id).ok()) {
-                // SAFETY: plain integers. The shell was not waited for, so its number is still its own.
+                // SAFETY: the arguments are plain integers. The shell has not been reaped, so its ID has not been reused.
                 unsafe { libc::killpg(group, libc::SIGKILL) };
             }
             Err(format!("has not ended after {} s", patience.as_secs()))
@@ -107,11 +107,11 @@ async fn output(command: &str, patience: Duration) -> Result<Zeroizing<Vec<u8>>,
 }
 
 impl MasterKey {
-    /// A key as people write it; what is around it does not count.
+    /// Parses a key in hexadecimal or base64, ignoring surrounding whitespace.
     fn parse(text: &[u8], origin: &str) -> Result<MasterKey, KeyError> {
         let text = text.trim_ascii();
         let mut key = Zeroizing::new([0; KEY_BYTES]);
-        // The decoder wants room for more than it writes.
+        // The decoder needs a larger buffer than it fills.
         let mut decoded = Zeroizing::new([0; KEY_BYTES + 3]);
         let is_key = match text.len() {
             64 => hex::decode_to_slice(text, &mut *key).is_ok(),
@@ -125,7 +125,7 @@ impl MasterKey {
         if is_key { Ok(MasterKey(key)) } else { Err(KeyError::Malformed { origin: origin.to_owned() }) }
     }
 
-    /// Its bytes, for who wraps other keys with it.
+    /// Returns the raw key bytes, for wrapping other keys.
     #[must_use]
     pub fn bytes(&self) -> &[u8; KEY_BYTES] {
         &self.0

@@ -1,14 +1,14 @@
-//! Encryption of what lies on a disk.
+//! Encryption at rest.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`master`] | the operator's key, from a file or a command; it never lies beside the data |
-//! | [`data_key`] | a folder's own random keys, wrapped by the master key in `encryption.json` |
-//! | [`blocks`] | AES-256-XTS: blocks of 4 KiB that are written in place, as long encrypted as they are plain |
-//! | [`sealed`] | AES-256-GCM: things that are written once and whole |
+//! | [`master`] | the operator's key, from a file or a command; never stored with the data |
+//! | [`data_key`] | a folder's random keys, wrapped by the master key in `encryption.json` |
+//! | [`blocks`] | length-preserving AES-256-XTS for 4 KiB blocks that are written in place |
+//! | [`sealed`] | AES-256-GCM for data that is written once and whole |
 //!
-//! All of it is AWS-LC's, which does TLS here as well. What must hold: a key is in memory that is cleared when it is given up, in
-//! no log and in no message.
+//! All cryptography comes from AWS-LC, which also provides TLS. Invariants: key memory is zeroed when it is freed, and keys never
+//! appear in logs or messages.
 
 pub mod blocks;
 pub mod data_key;
@@ -23,7 +23,7 @@ pub use sealed::Sealer;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Why there is no key for a folder. Nothing in it was changed.
+/// The reason why a folder's keys could not be obtained. The folder is unchanged.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyError {
@@ -32,53 +32,48 @@ pub enum KeyError {
         "cannot read the encryption key in {path}: {source}. Data that it protects stays unreadable until it is back"
     )]
     File {
-        /// The file.
         path: PathBuf,
-        /// The reason.
         source: io::Error,
     },
-    /// The command for the master key did not give one.
+    /// The master key command failed.
     #[error(
         "the command for the encryption key {what}. Its output is not shown, for it may hold the key: run it by hand to see what \
          is wrong. Data that the key protects stays unreadable until then"
     )]
     Command {
-        /// What it did.
+        /// A description of the failure.
         what: String,
     },
-    /// What came is no key.
+    /// The source's content is not a valid key.
     #[error(
         "{origin} holds no key: it must be 32 bytes, written as 64 hexadecimal digits or in base64 (openssl rand -hex 32 makes one)"
     )]
     Malformed {
-        /// Where it came from.
+        /// A description of the key source.
         origin: String,
     },
-    /// It is another key than the folder's.
+    /// The master key is not the one that protects the folder.
     #[error(
         "the encryption key given is not the one that protects the data in {dir}. The data is whole, but only the right key makes it \
          readable: give that one. If it is lost for good, give this process an empty folder; the other copies have the data"
     )]
     Wrong {
-        /// The folder.
         dir: PathBuf,
     },
-    /// The folder is encrypted, and there is no key.
+    /// The folder is encrypted, but no key was configured.
     #[error(
         "the data in {dir} is encrypted, and no key was given. It is whole: name its key with encryption_key_file or \
          encryption_key_command"
     )]
     Missing {
-        /// The folder.
         dir: PathBuf,
     },
-    /// There is a key, but the folder holds plain data.
+    /// A key was configured, but the folder holds unencrypted data.
     #[error(
         "an encryption key was given, but the data in {dir} was written without one, and stays as it is. A folder is encrypted from \
          its beginning or not at all: give this process an empty one, which the other copies fill, or no key"
     )]
     Plain {
-        /// The folder.
         dir: PathBuf,
     },
     /// The file with the wrapped keys is unusable.
@@ -86,23 +81,20 @@ pub enum KeyError {
         "{path} is damaged: {what}. Without it the data beside it cannot be read: bring it back from a copy"
     )]
     Damaged {
-        /// The file.
         path: PathBuf,
-        /// What is wrong.
+        /// A description of the damage.
         what: String,
     },
-    /// The system's error.
+    /// An I/O error.
     #[error("cannot use {path}: {source}")]
     Io {
-        /// Which file.
         path: PathBuf,
-        /// The reason.
         source: io::Error,
     },
 }
 
-/// The keys of a data folder: `None` when it is plain. Its keys are made when the folder has no data yet, which `is_new` says, and a
-/// master key is given. Refuses a folder that does not fit what is given.
+/// Returns a data folder's keys, or `None` if it is unencrypted. Generates keys if the folder has no data yet (`is_new`) and a
+/// master key is configured. Fails if the folder does not match the configuration.
 pub async fn open_folder(
     dir: &Path,
     source: Option<&KeySource>,
@@ -153,7 +145,7 @@ mod tests {
         assert!(made.is_same(&again));
         let wrong = open_folder(&hidden, Some(&other), false).await.expect_err("another key");
         assert!(matches!(wrong, KeyError::Wrong { .. }), "{wrong}");
-        // Nor is a folder whose data was never written made anew under another key.
+        // Even a folder without data is not reinitialized under another key.
         assert!(matches!(open_folder(&hidden, Some(&other), true).await, Err(KeyError::Wrong { .. })));
         assert!(matches!(open_folder(&hidden, None, false).await, Err(KeyError::Missing { .. })));
         let plain = folder("plain");

@@ -1,4 +1,5 @@
-//! What is written once and whole: a nonce in front, a tag behind, so that damage and exchanged files are found.
+//! Authenticated encryption for data that is written once and whole. A nonce precedes the ciphertext and a tag follows it, so
+//! corruption and swapped files are detected.
 
 use std::io;
 
@@ -6,7 +7,7 @@ use aws_lc_rs::aead::{AES_256_GCM, Aad, NONCE_LEN, Nonce, RandomizedNonceKey};
 
 const MAGIC: [u8; 4] = *b"SXE1";
 
-/// Seals and opens under one key. Up to four billion times: a nonce is random.
+/// An AES-256-GCM cipher with one key. Nonces are random, so a key is safe for up to four billion encryptions.
 pub struct Sealer(RandomizedNonceKey);
 
 impl std::fmt::Debug for Sealer {
@@ -21,14 +22,14 @@ impl Sealer {
         key.map(Sealer).map_err(|_| io::Error::other("AES-256-GCM is not available"))
     }
 
-    /// Encrypts `plain`, which is to be opened under the same name only.
+    /// Encrypts `plain`, binding it to `name` as associated data.
     pub fn seal(&self, name: &str, mut plain: Vec<u8>) -> io::Result<Vec<u8>> {
         let nonce = self.0.seal_in_place_append_tag(Aad::from(name), &mut plain);
         let nonce = nonce.map_err(|_| io::Error::other("encryption failed"))?;
         Ok([&MAGIC[..], &nonce.as_ref()[..], &plain].concat())
     }
 
-    /// What [`Sealer::seal`] was given; an error when a bit of it is another.
+    /// Decrypts the output of [`Sealer::seal`]. Fails if any bit or the name differs.
     pub fn open(&self, name: &str, sealed: &[u8]) -> io::Result<Vec<u8>> {
         let damaged = || {
             let what = "it is damaged, or was encrypted with another key";

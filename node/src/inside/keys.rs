@@ -1,4 +1,4 @@
-//! What a process shows to others of its cluster, and what it wants to see from them.
+//! Loads the certificates for mutual TLS between the processes of a cluster.
 
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -16,30 +16,30 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use crate::pem::{self, TlsError};
 
-/// The name that every certificate of a process is for.
+/// The DNS name in every process certificate.
 pub const NAME: &str = "node.sextant.internal";
-/// File with the certificates of the cluster's authority; more than one while it is replaced by another.
+/// The file with the cluster's CA certificates. It holds more than one during a CA rotation.
 pub const AUTHORITY: &str = "ca.crt";
-/// File with the process's certificate, and those between it and the authority.
+/// The file with the process's certificate and any intermediate certificates.
 pub const CERTIFICATE: &str = "node.crt";
-/// File with its key.
+/// The file with the process's private key.
 pub const KEY: &str = "node.key";
-/// All of them.
+/// The names of all certificate and key files.
 pub(super) const FILES: [&str; 3] = [AUTHORITY, CERTIFICATE, KEY];
 
-/// See the module.
+/// The client and server TLS configurations built from the cluster certificates.
 pub(super) struct Keys {
     pub(super) connector: TlsConnector,
-    /// For ports that are for the cluster alone.
+    /// The acceptor for cluster-only ports, which requires a client certificate.
     pub(super) members: TlsAcceptor,
-    /// For those that answer others, too.
+    /// The acceptor for public ports, where a client certificate is optional.
     pub(super) anybody: TlsAcceptor,
     pub(super) name: ServerName<'static>,
     ends: Option<SystemTime>,
 }
 
 impl Keys {
-    /// Reads the files in `dir`. They must belong together: a certificate that others would refuse is found here.
+    /// Loads the files in `dir` and validates them together, so that a certificate that peers would reject is detected here.
     pub(super) fn load(dir: &Path) -> Result<Keys, TlsError> {
         let [authority, certificate, key] = FILES.map(|name| dir.join(name));
         let wrong = |error: &dyn ToString| TlsError::content(&certificate, error.to_string());
@@ -62,7 +62,8 @@ impl Keys {
             .with_webpki_verifier(servers)
             .with_client_auth_cert(chain.clone(), private.clone_key())
             .map_err(mismatch)?;
-        // Connections last. To take one up again would pass by a certificate that has changed since, and all processes have one name.
+        // Disable session resumption: connections are long-lived, resuming would bypass a changed certificate, and all processes
+        // share one name.
         client.resumption = Resumption::disabled();
         let server = |asks_all: bool| -> Result<TlsAcceptor, TlsError> {
             let verifier =
@@ -88,12 +89,12 @@ impl Keys {
         })
     }
 
-    /// Until when the certificate is good.
+    /// Returns the certificate's expiry time.
     pub(super) fn ends(&self) -> Option<SystemTime> {
         self.ends
     }
 
-    /// Shows on /metrics when the certificate ends.
+    /// Exports the certificate's expiry time on `/metrics`.
     pub(super) fn show_end(&self) {
         let since_epoch = self.ends.and_then(|ends| ends.duration_since(UNIX_EPOCH).ok());
         if let Some(gauge) = gauge() {
@@ -102,12 +103,12 @@ impl Keys {
     }
 }
 
-/// Zero without a certificate.
+/// Returns the certificate expiry gauge, which is zero without a certificate.
 pub(super) fn gauge() -> Option<&'static IntGauge> {
     static GAUGE: OnceLock<Option<IntGauge>> = OnceLock::new();
     let register = || {
         let help =
-            "Unix time at which the certificate that this process shows to the cluster ends; 0 without one";
+            "Unix time at which this process's cluster certificate expires; 0 without one";
         let gauge = IntGauge::new("sextant_cluster_certificate_end_seconds", help).ok()?;
         prometheus::register(Box::new(gauge.clone())).ok()?;
         Some(gauge)
@@ -115,7 +116,7 @@ pub(super) fn gauge() -> Option<&'static IntGauge> {
     GAUGE.get_or_init(register).as_ref()
 }
 
-/// The cheapest cipher for processors that have AES comes first.
+/// Returns the crypto provider, preferring the cipher that is fastest on CPUs with AES instructions.
 fn provider() -> CryptoProvider {
     use aws_lc_rs::cipher_suite::{
         TLS13_AES_128_GCM_SHA256, TLS13_AES_256_GCM_SHA384, TLS13_CHACHA20_POLY1305_SHA256,
@@ -125,7 +126,7 @@ fn provider() -> CryptoProvider {
     CryptoProvider { cipher_suites, ..aws_lc_rs::default_provider() }
 }
 
-/// Whether others will take the certificate.
+/// Checks that peers will accept the certificate.
 fn check(
     servers: &dyn ServerCertVerifier,
     chain: &[CertificateDer<'static>],
@@ -138,7 +139,7 @@ fn check(
             CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
                 "has ended, or its authority has. Renew it: `sextant certs issue --renew`".to_owned()
             }
-            // Authorities of different clusters have one name and different keys.
+            // The CAs of different clusters have the same name but different keys, which shows up as a bad signature.
             CertificateError::UnknownIssuer | CertificateError::BadSignature => {
                 format!("was not issued by the authority in {AUTHORITY} beside it")
             }

@@ -1,18 +1,18 @@
-//! Connections between the processes of a cluster: plain, or by TLS that shows both sides who the other is.
+//! Connections between the processes of a cluster, either plain or with mutual TLS.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | this one | what this process does: [`start`], then [`connect`] and [`accept`] |
-//! | `keys` | certificate, key and authorities from the files of a folder |
+//! | this one | [`start`] enables TLS; [`connect`] and [`accept`] open connections |
+//! | `keys` | loads the certificate, key and CAs from a folder |
 //! | `stream` | one type for both kinds of connection |
-//! | `secured` | TLS by calls that return at once |
+//! | `secured` | non-blocking TLS reads and writes |
 //!
-//! A process belongs to one cluster, so this is decided once for the whole process. What must hold: without [`start`] a connection is
-//! a socket and nothing else. With [`Mode::Require`] no byte of a peer is read as ours, and none sent to it, before it has shown a
-//! certificate of the cluster. A handshake is over after [`HANDSHAKE`], whatever the peer does.
+//! A process belongs to one cluster, so the configuration is process-wide. Invariants: without [`start`], a connection is a plain
+//! socket. With [`Mode::Require`], no application data is exchanged until the peer has presented a cluster certificate. A
+//! handshake times out after [`HANDSHAKE`].
 //!
-//! A certificate says "a process of this cluster" and no more: it is for the name [`NAME`], not for a host, since processes move
-//! between addresses; and what a process may do does not depend on its role.
+//! A certificate proves only cluster membership. It is issued for the name [`NAME`] instead of a host, because processes change
+//! addresses, and a process's permissions do not depend on its role.
 
 mod keys;
 mod secured;
@@ -38,30 +38,30 @@ use keys::Keys;
 pub use keys::{AUTHORITY, CERTIFICATE, KEY, NAME};
 pub use stream::{ReadHalf, Stream, WriteHalf};
 
-/// How long a peer may take from the first byte to the last of a handshake.
+/// The timeout for a complete TLS handshake.
 pub const HANDSHAKE: Duration = Duration::from_secs(10);
-/// Between two looks at whether the files have changed.
+/// The interval between checks for changed certificate files.
 const LOOK: Duration = Duration::from_secs(2);
-/// A peer that did not understand TLS is spoken to plainly for so long, before it is tried again.
+/// How long to use plain connections to a peer that did not support TLS, before trying TLS again.
 const PLAIN_FOR: Duration = Duration::from_secs(5);
 /// The first byte of a TLS connection. Neither our frames nor HTTP begin with it.
 const HANDSHAKE_RECORD: u8 = 0x16;
 
 static INSIDE: OnceLock<Arc<Inside>> = OnceLock::new();
 
-/// Who is spoken to.
+/// The policy for peers without a cluster certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
 #[serde(try_from = "String")]
 pub enum Mode {
-    /// Processes with a certificate of the cluster.
+    /// Only peers with a cluster certificate are allowed.
     #[default]
     Require,
-    /// Others, too: for the time in which a running cluster is changed over.
+    /// Plain connections are allowed too, while a running cluster migrates to TLS.
     Accept,
 }
 
 impl Mode {
-    /// As it is written.
+    /// Returns the mode's name in the configuration.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -88,17 +88,17 @@ impl TryFrom<String> for Mode {
     }
 }
 
-/// Has this process use the certificate in `dir` from now on, and the next one when the files are changed. The first call counts.
+/// Enables cluster TLS with the certificates in `dir`, and reloads them when they change. Only the first call has an effect.
 ///
 /// # Errors
-/// A file is missing, or no good; the text names it.
+/// A file is missing or invalid. The message names it.
 pub fn start(dir: &Path, mode: Mode) -> Result<(), TlsError> {
     if INSIDE.get().is_some() {
         return Ok(());
     }
     let inside = Arc::new(Inside::load(dir, mode)?);
     if INSIDE.set(Arc::clone(&inside)).is_ok() {
-        // A thread, because roles have runtimes of different kinds, and a file system that does not answer must hold up none.
+        // Use a dedicated thread, because roles have different kinds of runtime and a hung file system must not stall any of them.
         let watch = move || {
             let mut seen = inside.stamps();
             loop {
@@ -112,13 +112,13 @@ pub fn start(dir: &Path, mode: Mode) -> Result<(), TlsError> {
     Ok(())
 }
 
-/// Has /metrics show when the certificate ends, or that there is none.
+/// Registers the certificate expiry metric, so that it is exported even without a certificate.
 pub(crate) fn register_metric() {
-    // `None` when the name is taken, which it is not.
+    // The result is `None` only if the metric's name is already taken.
     let _ = keys::gauge();
 }
 
-/// Makes sure that a process can be started with the files in `dir`, and says until when.
+/// Validates the certificate files in `dir` and returns the certificate's expiry time.
 ///
 /// # Errors
 /// Those of [`start`].
@@ -132,13 +132,13 @@ pub fn is_required() -> bool {
     INSIDE.get().is_some_and(|inside| inside.mode == Mode::Require)
 }
 
-/// Whether this process has a certificate of the cluster.
+/// Whether this process has a cluster certificate.
 #[must_use]
 pub fn is_on() -> bool {
     INSIDE.get().is_some()
 }
 
-/// Says in the log that a port of the cluster is open to strangers, if it is.
+/// Logs a warning if a cluster port accepts unauthenticated remote connections.
 pub fn warn_if_open(listen: SocketAddr) {
     if !is_required() && !listen.ip().is_loopback() {
         tracing::warn!(
@@ -148,11 +148,11 @@ pub fn warn_if_open(listen: SocketAddr) {
     }
 }
 
-/// Connects to another process of the cluster, without Nagle's delay: every message is one that somebody waits for. The caller limits
-/// the time.
+/// Connects to another cluster process, with Nagle's algorithm disabled because every message is latency-sensitive. The caller
+/// applies the timeout.
 ///
 /// # Errors
-/// It cannot be reached, or is no process of the cluster.
+/// The peer is unreachable or is not a cluster member.
 pub async fn connect(addr: impl ToSocketAddrs) -> io::Result<Stream> {
     let stream = open(addr).await?;
     match INSIDE.get() {
@@ -161,19 +161,19 @@ pub async fn connect(addr: impl ToSocketAddrs) -> io::Result<Stream> {
     }
 }
 
-/// The same within `time`.
+/// Like [`connect`], but with the timeout `time`.
 ///
 /// # Errors
-/// The same, or the time is over.
+/// Those of [`connect`], or a timeout.
 pub async fn connect_within(addr: SocketAddr, time: Duration) -> Result<Stream, NetError> {
     let connected = timeout(time, async { connect(names::now(addr).await?).await }).await;
     Ok(connected.map_err(|_| NetError::TimedOut { after: time })??)
 }
 
-/// Learns who has connected.
+/// Authenticates an incoming connection.
 ///
 /// # Errors
-/// [`NetError::Stranger`] for who is no process of the cluster.
+/// [`NetError::Stranger`] if the peer is not a cluster member.
 pub async fn accept(stream: TcpStream) -> Result<Stream, NetError> {
     match INSIDE.get() {
         None => Ok(Stream::Plain(stream)),
@@ -181,7 +181,7 @@ pub async fn accept(stream: TcpStream) -> Result<Stream, NetError> {
     }
 }
 
-/// The same for a port that answers others, too. [`Stream::is_certified`] tells them apart.
+/// Like [`accept`], but also admits clients without a certificate. [`Stream::is_certified`] distinguishes them.
 pub(crate) async fn accept_anybody(stream: TcpStream) -> Result<Stream, NetError> {
     match INSIDE.get() {
         None => Ok(Stream::Plain(stream)),
@@ -195,12 +195,12 @@ async fn open(addr: impl ToSocketAddrs) -> io::Result<TcpStream> {
     Ok(stream)
 }
 
-/// What a process has once it was started with a folder of certificates.
+/// The process-wide cluster TLS state.
 struct Inside {
     dir: PathBuf,
     mode: Mode,
     keys: RwLock<Arc<Keys>>,
-    /// Peers that did not understand TLS, and when that was seen.
+    /// The peers that did not support TLS, and when that was detected.
     plain: Mutex<BTreeMap<SocketAddr, Instant>>,
 }
 
@@ -220,7 +220,7 @@ impl Inside {
         pem::stamps(files.iter().map(PathBuf::as_path))
     }
 
-    /// Takes the files when they are others than those `seen`, and whole; how they look now.
+    /// Reloads the files if their metadata differs from `seen`, and returns the current metadata. Invalid files are not applied.
     fn look(&self, seen: Vec<pem::Stamp>) -> Vec<pem::Stamp> {
         let now = self.stamps();
         if now == seen {
@@ -228,11 +228,11 @@ impl Inside {
         }
         match Keys::load(&self.dir) {
             Ok(keys) => {
-                tracing::info!(dir = %self.dir.display(), "new connections in the cluster use the certificate as it is now");
+                tracing::info!(dir = %self.dir.display(), "cluster certificate reloaded; it applies to new connections");
                 keys.show_end();
                 *self.keys.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(keys);
             }
-            Err(error) => tracing::error!("the cluster's certificate from before stays in use: {error}"),
+            Err(error) => tracing::error!("could not reload the cluster certificate; keeping the previous one: {error}"),
         }
         now
     }
@@ -249,7 +249,7 @@ impl Inside {
                 Ok(Stream::secured(socket, session.into()))
             }
             Err(error) if self.mode == Mode::Accept => {
-                tracing::debug!(%peer, %error, "it does not speak TLS yet");
+                tracing::debug!(%peer, %error, "the peer does not support TLS yet; using a plain connection");
                 self.note_plain(peer);
                 Ok(Stream::Plain(open(peer).await?))
             }

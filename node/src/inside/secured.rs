@@ -1,7 +1,7 @@
-//! TLS over a socket, by calls that return at once like those of the socket itself.
+//! TLS over a socket, with non-blocking calls like the socket's own.
 //!
-//! What must hold: bytes are counted as written once the socket has all that carries them, so nobody has to flush. Until then the
-//! same bytes are to be offered again, as whoever writes a queue does.
+//! Invariants: bytes are reported as written only once the socket has accepted all their ciphertext, so callers never need to
+//! flush. Until then, the caller must offer the same bytes again.
 
 use std::cell::RefCell;
 use std::io::{self, BufRead, ErrorKind, IoSlice, Read, Write};
@@ -14,15 +14,15 @@ use tokio::net::TcpStream;
 
 use super::stream::receive;
 
-/// Most that is taken from a socket at a time.
+/// The maximum number of bytes read from the socket at once.
 const CHUNK: usize = 64 * 1024;
 
 thread_local! {
-    /// What comes from sockets passes through here, so that an idle connection holds no memory for it.
+    /// A per-thread receive buffer, so that idle connections need none of their own.
     static ARRIVED: RefCell<Vec<u8>> = RefCell::new(vec![0; CHUNK]);
 }
 
-/// See the module. One task may read while another one writes.
+/// A TLS connection. One task may read while another writes.
 #[derive(Debug)]
 pub struct Secured {
     socket: TcpStream,
@@ -32,16 +32,16 @@ pub struct Secured {
 #[derive(Debug)]
 struct Session {
     tls: Connection,
-    /// Bytes off the socket for which there was no room.
+    /// Ciphertext that was read from the socket but did not fit into the caller's buffer.
     rest: Vec<u8>,
-    /// The last read ended for want of room: there may be more without the socket's word.
+    /// Whether the last read filled the caller's buffer, so that data may be available without a readiness event.
     more: bool,
-    /// Bytes that are encrypted and not yet told as written.
+    /// The number of bytes that are encrypted but not yet reported as written.
     owed: usize,
 }
 
 impl Secured {
-    /// After the handshake.
+    /// Wraps a socket whose handshake is complete.
     pub(super) fn new(socket: TcpStream, tls: Connection) -> Secured {
         let session = Session { tls, rest: Vec::new(), more: true, owed: 0 };
         Secured { socket, session: Mutex::new(session) }
@@ -59,13 +59,13 @@ impl Secured {
         self.session().tls.peer_certificates()?.first().cloned()
     }
 
-    /// Resolves when [`Secured::read`] is worth a call.
+    /// Polls until [`Secured::read`] may have data.
     pub(super) fn poll_readable(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         if self.session().more { Poll::Ready(Ok(())) } else { self.socket.poll_read_ready(cx) }
     }
 
-    /// Hands what has arrived to `put`, `room` bytes at most, and says how many. Zero when the peer has closed the connection:
-    /// without a goodbye, too, for every frame says how long it is.
+    /// Passes up to `room` received bytes to `put` and returns their count. Returns zero if the peer closed the connection, even
+    /// without close_notify, because frames carry their own length.
     pub(super) fn read(&self, room: usize, mut put: impl FnMut(&[u8])) -> io::Result<usize> {
         let mut session = self.session();
         let mut taken = 0;
@@ -93,7 +93,7 @@ impl Secured {
         }
     }
 
-    /// Takes bytes off the front of `parts` and returns how many; [`ErrorKind::WouldBlock`] while the socket has no room.
+    /// Writes a prefix of `parts` and returns its length, or [`ErrorKind::WouldBlock`] while the socket is full.
     pub(super) fn write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
         let mut session = self.session();
         session.flush(&self.socket)?;
@@ -116,17 +116,17 @@ impl Secured {
         }
     }
 
-    /// Says goodbye, if the socket takes it now.
+    /// Sends close_notify, if the socket accepts it without blocking.
     pub(super) fn close(&self) {
         let mut session = self.session();
         session.tls.send_close_notify();
-        // Whoever closes expects no answer.
+        // Errors do not matter, because the connection is closing.
         let _ = session.flush(&self.socket);
     }
 }
 
 impl Session {
-    /// Sends what is encrypted.
+    /// Writes the pending ciphertext to the socket.
     fn flush(&mut self, socket: &TcpStream) -> io::Result<()> {
         while self.tls.wants_write() {
             if self.tls.write_tls(&mut Out(socket))? == 0 {
@@ -136,7 +136,7 @@ impl Session {
         Ok(())
     }
 
-    /// Takes from the socket. False when nothing comes any more.
+    /// Reads from the socket and decrypts the data. Returns false at the end of the stream.
     fn fill(
         &mut self,
         socket: &TcpStream,
@@ -152,7 +152,7 @@ impl Session {
         })
     }
 
-    /// Decrypts `bytes` and hands them on as far as there is room; the others are kept.
+    /// Decrypts `bytes` and passes on as much as fits. The remaining ciphertext is stored in `rest`.
     fn decrypt(
         &mut self,
         mut bytes: &[u8],
@@ -162,7 +162,7 @@ impl Session {
     ) -> io::Result<()> {
         while !bytes.is_empty() && *taken < room {
             if self.tls.read_tls(&mut bytes)? == 0 {
-                // It has said goodbye; what follows counts for nothing.
+                // The peer sent close_notify, so any following data is ignored.
                 return Ok(());
             }
             self.tls.process_new_packets().map_err(io::Error::other)?;
@@ -172,7 +172,7 @@ impl Session {
         Ok(())
     }
 
-    /// Hands on what is decrypted. True when the peer has said goodbye.
+    /// Passes on decrypted data. Returns true if the peer sent close_notify.
     fn take(&mut self, room: usize, taken: &mut usize, put: &mut impl FnMut(&[u8])) -> io::Result<bool> {
         let mut reader = self.tls.reader();
         while *taken < room {
@@ -192,7 +192,7 @@ impl Session {
     }
 }
 
-/// A socket that takes what it takes at once.
+/// A `Write` adapter for non-blocking writes to a socket.
 struct Out<'a>(&'a TcpStream);
 
 impl Write for Out<'_> {
@@ -209,7 +209,7 @@ impl Write for Out<'_> {
     }
 }
 
-/// Reads into `buf` as soon as there is something.
+/// Reads into `buf` when data is available.
 pub(super) fn poll_read(
     secured: &Secured,
     cx: &mut Context<'_>,
@@ -225,7 +225,7 @@ pub(super) fn poll_read(
     }
 }
 
-/// Writes as soon as there is room.
+/// Writes `parts` when the socket has room.
 pub(super) fn poll_write(
     secured: &Secured,
     cx: &mut Context<'_>,

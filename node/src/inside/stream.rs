@@ -1,4 +1,4 @@
-//! A connection between two processes of a cluster: a plain socket with nothing around it, or TLS.
+//! A connection between two cluster processes: a plain socket or TLS.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -16,40 +16,38 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use super::secured::{self, Secured};
 use crate::pem;
 
-/// See the module.
+/// A connection between two cluster processes.
 #[derive(Debug)]
 pub enum Stream {
-    /// As it comes.
+    /// An unencrypted socket.
     Plain(TcpStream),
-    /// Encrypted, both sides known.
+    /// A TLS connection.
     Secured(Arc<Secured>),
 }
 
-/// What is read from.
+/// The read half of a [`Stream`].
 #[derive(Debug)]
 pub enum ReadHalf {
-    /// Of a plain socket.
     Plain(OwnedReadHalf),
-    /// Of an encrypted one.
+    /// The read half of a TLS connection.
     Secured(Arc<Secured>),
 }
 
-/// What is written to.
+/// The write half of a [`Stream`].
 #[derive(Debug)]
 pub enum WriteHalf {
-    /// Of a plain socket.
     Plain(OwnedWriteHalf),
-    /// Of an encrypted one.
+    /// The write half of a TLS connection.
     Secured(Arc<Secured>),
 }
 
 impl Stream {
-    /// After the handshake.
+    /// Wraps a socket whose TLS handshake is complete.
     pub(super) fn secured(socket: TcpStream, session: rustls::Connection) -> Stream {
         Stream::Secured(Arc::new(Secured::new(socket, session)))
     }
 
-    /// Two halves for two tasks.
+    /// Splits the stream, so that two tasks can read and write independently.
     #[must_use]
     pub fn into_split(self) -> (ReadHalf, WriteHalf) {
         match self {
@@ -61,13 +59,13 @@ impl Stream {
         }
     }
 
-    /// Whether the peer has shown a certificate of the cluster.
+    /// Whether the peer presented a cluster certificate.
     #[must_use]
     pub fn is_certified(&self) -> bool {
         self.peer_certificate().is_some()
     }
 
-    /// The peer's certificate, if it has shown one.
+    /// Returns the peer's certificate, if it presented one.
     #[must_use]
     pub fn peer_certificate(&self) -> Option<CertificateDer<'static>> {
         match self {
@@ -76,13 +74,13 @@ impl Stream {
         }
     }
 
-    /// Until when that is good.
+    /// Returns the expiry time of the peer's certificate.
     #[must_use]
     pub fn peer_ends(&self) -> Option<SystemTime> {
         self.peer_certificate().as_ref().and_then(pem::ends)
     }
 
-    /// Resolves when [`Stream::try_read`] is worth a call.
+    /// Polls until [`Stream::try_read`] may have data.
     pub fn poll_readable(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self {
             Stream::Plain(stream) => stream.poll_read_ready(cx),
@@ -90,14 +88,14 @@ impl Stream {
         }
     }
 
-    /// Appends what has arrived to `buffer`, as much as it has room for. Zero when the peer has closed the connection;
-    /// [`io::ErrorKind::WouldBlock`] when nothing has arrived.
+    /// Appends received data to `buffer`, up to its spare capacity. Returns zero if the peer closed the connection, and
+    /// [`io::ErrorKind::WouldBlock`] if no data is available.
     pub fn try_read(&self, buffer: &mut BytesMut) -> io::Result<usize> {
         match self {
             Stream::Plain(stream) => {
                 let room = buffer.spare_capacity_mut();
                 let read = receive(stream, room.len(), |socket| socket.recv(room))?;
-                // SAFETY: the kernel has written so many bytes to the front of the room.
+                // SAFETY: the kernel has initialized the first `read` bytes of the spare capacity.
                 unsafe { buffer.set_len(buffer.len() + read) };
                 Ok(read)
             }
@@ -107,7 +105,7 @@ impl Stream {
         }
     }
 
-    /// Resolves when [`Stream::try_write`] is worth a call.
+    /// Polls until [`Stream::try_write`] may make progress.
     pub fn poll_writable(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self {
             Stream::Plain(stream) => stream.poll_write_ready(cx),
@@ -115,8 +113,8 @@ impl Stream {
         }
     }
 
-    /// Takes bytes off the front of `parts` and returns how many; [`io::ErrorKind::WouldBlock`] when it has room for none. The
-    /// same bytes are to be offered again then.
+    /// Writes a prefix of `parts` and returns its length. After [`io::ErrorKind::WouldBlock`], the caller must offer the same
+    /// bytes again.
     pub fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
         match self {
             Stream::Plain(stream) => stream.try_write_vectored(parts),
@@ -125,8 +123,8 @@ impl Stream {
     }
 }
 
-/// Reads what has arrived, for which there is `room`. If that is less, nothing is left in the socket, and the runtime learns it from this
-/// read, as it does in its own `poll_read`; otherwise it would have the kernel say so by a second one.
+/// Reads up to `room` bytes. A short read means that the socket is drained, so it clears the runtime's readiness flag, as tokio's
+/// own `poll_read` does. That saves a second system call.
 pub(super) fn receive(
     socket: &TcpStream,
     room: usize,
@@ -141,8 +139,7 @@ pub(super) fn receive(
 }
 
 impl WriteHalf {
-    /// Sends as much of `bytes` as there is room for; [`io::ErrorKind::WouldBlock`] when there is none. The same bytes are to be
-    /// offered again then.
+    /// Writes as much of `bytes` as fits. After [`io::ErrorKind::WouldBlock`], the caller must offer the same bytes again.
     pub fn try_write(&self, bytes: &[u8]) -> io::Result<usize> {
         match self {
             WriteHalf::Plain(half) => half.try_write(bytes),
@@ -150,7 +147,7 @@ impl WriteHalf {
         }
     }
 
-    /// The same for bytes that lie in several places, in their order.
+    /// Like [`WriteHalf::try_write`], but for several buffers in order.
     pub fn try_write_vectored(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
         match self {
             WriteHalf::Plain(half) => half.try_write_vectored(parts),
@@ -158,7 +155,7 @@ impl WriteHalf {
         }
     }
 
-    /// Resolves when [`WriteHalf::try_write`] is worth a call.
+    /// Waits until [`WriteHalf::try_write`] may make progress.
     pub async fn writable(&self) -> io::Result<()> {
         match self {
             WriteHalf::Plain(half) => half.writable().await,
@@ -185,7 +182,7 @@ impl AsyncRead for Stream {
     }
 }
 
-/// Both are written to in the same way.
+/// Implements `AsyncWrite` for `Stream` and `WriteHalf`.
 macro_rules! written {
     ($type:ident) => {
         impl AsyncWrite for $type {
@@ -214,7 +211,7 @@ macro_rules! written {
             fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
                 match self.get_mut() {
                     $type::Plain(plain) => Pin::new(plain).poll_flush(cx),
-                    // What was counted as written has left.
+                    // Everything reported as written has already reached the socket.
                     $type::Secured(_) => Poll::Ready(Ok(())),
                 }
             }

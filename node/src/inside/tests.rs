@@ -1,4 +1,4 @@
-//! Both ends in one process, each with a folder of certificates of its own.
+//! Tests of cluster TLS, with both ends in one process and a separate certificate folder for each.
 
 use std::future::poll_fn;
 use std::io::{ErrorKind, IoSlice};
@@ -12,7 +12,7 @@ use tokio::net::TcpListener;
 
 use super::*;
 
-/// Who signs for a cluster.
+/// A cluster's certificate authority.
 struct Authority {
     pem: String,
     issuer: Issuer<'static, KeyPair>,
@@ -26,7 +26,7 @@ impl Authority {
         Authority { pem: params.self_signed(&key).expect("signed").pem(), issuer: Issuer::new(params, key) }
     }
 
-    /// Makes, or replaces, the files of a process.
+    /// Creates or replaces a process's certificate files.
     fn sign(&self, dir: &Path, name: &str) {
         let key = KeyPair::generate().expect("a key");
         let params = CertificateParams::new(vec![name.to_owned()]).expect("a name");
@@ -43,7 +43,7 @@ impl Authority {
     }
 }
 
-/// Two sockets that are connected.
+/// Returns a pair of connected sockets.
 async fn sockets() -> (TcpStream, TcpStream) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let (client, served) = tokio::join!(open(listener.local_addr().expect("bound")), listener.accept());
@@ -56,7 +56,7 @@ impl Inside {
     }
 }
 
-/// Both ends of a connection between two processes.
+/// Connects two processes and returns both ends.
 async fn between(client: &Inside, server: &Inside) -> (io::Result<Stream>, Result<Stream, NetError>) {
     let (near, far) = sockets().await;
     tokio::join!(client.secure(near), server.serve(far))
@@ -90,7 +90,7 @@ async fn much_goes_both_ways_at_once() {
     tokio::join!(side(near), side(far));
 }
 
-/// As the engine's driver does it: many parts in one call, whatever was taken; and reads with little room.
+/// Uses the stream like the engine's storage driver: vectored partial writes, and reads into small buffers.
 #[tokio::test]
 async fn calls_that_return_at_once_lose_and_repeat_nothing() {
     let authority = Authority::new();
@@ -129,7 +129,7 @@ async fn calls_that_return_at_once_lose_and_repeat_nothing() {
     assert!(got == sent, "other bytes came");
 }
 
-/// A read that does not fill its room has emptied the socket, and none is needed to find that out; what comes later is not missed.
+/// A short read marks the socket as drained without another read, and later data is still noticed.
 #[tokio::test]
 async fn a_socket_that_was_emptied_is_not_readable() {
     let authority = Authority::new();
@@ -174,7 +174,7 @@ async fn strangers_are_told_from_members() {
     assert!(matches!(server.serve(far).await, Err(NetError::Closed)), "who says nothing is nobody");
 }
 
-/// The far end is a server that knows the cluster's authority and has a certificate, but the client shows none.
+/// The server trusts the cluster's CA and has a certificate, but the client presents none.
 #[tokio::test]
 async fn a_port_for_everybody_knows_members_all_the_same() {
     let authority = Authority::new();
@@ -201,7 +201,7 @@ async fn a_cluster_can_be_changed_over() {
     near.write_all(b"SXF1").await.expect("sent");
     assert!(matches!(changing.serve(far).await, Ok(Stream::Plain(_))), "who was not changed yet is served");
 
-    // A process from before closes what it does not understand.
+    // A process without TLS closes a connection that it cannot parse.
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let before = async {
         let (mut first, _) = listener.accept().await.expect("accepted");

@@ -1,5 +1,5 @@
-//! From a leaf of a table (`docs/formats/engine-pages.md`) to its excerpt. Of anything else, or of what is damaged, there is none: the
-//! engine reads that page, and judges it.
+//! Filters a table leaf (`docs/formats/engine-pages.md`) down to the rows and columns that a scan needs. Other pages and damaged
+//! leaves produce no result, and the engine then reads and checks the whole page.
 
 use memchr::memmem::Finder;
 use sextant_layout::node::{
@@ -12,16 +12,16 @@ use super::{ROWS_END, Selection, Test, row_from};
 use crate::codec::{put_byte_string, put_varint};
 use crate::{PAGE_SIZE, page};
 
-/// Makes the excerpts of a selection.
+/// A filter that applies one `Selection` to table leaves.
 pub struct Cutter<'s> {
     selection: &'s Selection,
-    /// For each test that searches.
+    /// The substring searcher for each `Contains` predicate, by position.
     finders: Vec<Option<Finder<'s>>>,
     writers: Vec<[u8; 8]>,
 }
 
 impl<'s> Cutter<'s> {
-    /// For any number of pages.
+    /// Creates a filter that can be reused for any number of pages.
     #[must_use]
     pub fn new(selection: &'s Selection) -> Cutter<'s> {
         let finder = |(_, test): &'s (usize, Test)| match test {
@@ -31,7 +31,8 @@ impl<'s> Cutter<'s> {
         Cutter { selection, finders: selection.tests.iter().map(finder).collect(), writers: Vec::new() }
     }
 
-    /// The excerpt of a page, which is no longer than that.
+    /// Returns the encoded filtered page. Returns `None` if the page is not a valid leaf or the result would be larger than a
+    /// page.
     pub fn cut(&mut self, page: &[u8; PAGE_SIZE]) -> Option<Vec<u8>> {
         if page[PAGE_TYPE] != TREE || page[LEVEL] != 0 {
             return None;
@@ -57,7 +58,7 @@ impl<'s> Cutter<'s> {
         let more_digits =
             |id: u64, bytes: &[u8]| bytes.iter().fold(id, |id, byte| id << 8 | u64::from(*byte));
         let (base, shape) = (more_digits(0, prefix), &self.selection.shape);
-        // Cells of a damaged page may overlap, and be any number of times its size.
+        // Bound the work, because the cells of a damaged page may overlap and add up to many times its size.
         let mut room = PAGE_SIZE;
         for slot in 0..u16_at(page, COUNT) {
             let cell = Cell::of(page, slot);
@@ -89,7 +90,7 @@ impl<'s> Cutter<'s> {
         Some(())
     }
 
-    /// Whether a plain row passes all tests; `None` if it is damaged.
+    /// Whether a plain row satisfies all predicates. Returns `None` if the row is damaged.
     #[inline]
     fn passes(&self, row: &[u8]) -> Option<bool> {
         for ((column, test), finder) in self.selection.tests.iter().zip(&self.finders) {

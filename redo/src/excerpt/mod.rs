@@ -1,22 +1,23 @@
-//! Excerpts: what a scan wants of a leaf of a table, cut out by the storage node that has the page. They are all that storage knows of
-//! what lies in pages.
+//! Filter and projection pushdown: a storage node reduces a table leaf to the rows and columns that a scan needs. This is the only
+//! place where storage interprets page contents.
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | `selection` | which columns and rows are wanted |
-//! | `shape` | where columns lie in a row; a row without those that nobody wants, and back |
-//! | `cut` | from a page to its excerpt |
+//! | `selection` | the requested columns and predicates |
+//! | `shape` | packs a row without its unneeded columns, and unpacks it |
+//! | `cut` | filters one page |
 //!
-//! Storage cannot know which version of a row a snapshot sees. It takes the newest ones and says who wrote them, those that it leaves out
-//! included: an excerpt is for a reader that sees all of these transactions. Any other reads the page.
+//! Storage cannot know which row version a snapshot sees. It uses the newest versions and lists the transactions that wrote them,
+//! including those of omitted rows. The result is valid only for a reader that sees all of these transactions; any other reader
+//! must read the whole page.
 //!
 //! ```text
 //! 0..8    page LSN, u64 LE (as all numbers)
 //! 8..16   root page of the tree
 //! 16..32  the first row id that belongs to the leaf, and the first that does not
 //! 32..34  bytes of rows, u16
-//! 34..    rows: varint (id less the one before, or the leaf's first) << 1 | whole; a whole one is a byte string, another as in `shape`
-//! ..      the writers, u64 each; one may be named again
+//! 34..    rows: varint (id minus the previous id, or the leaf's first) << 1 | whole; a whole row is a byte string, others are as in `shape`
+//! ..      the writing transactions, u64 each, possibly repeated
 //! ```
 
 mod cut;
@@ -35,10 +36,10 @@ use crate::{Lsn, PAGE_SIZE, PageId};
 pub use cut::Cutter;
 pub use selection::{Column, Selection, Test};
 
-/// Row ids are less. Behind them a table's tree has its large values.
+/// The exclusive upper bound of row IDs. A table's tree stores its large values at and above it.
 pub const ROWS_END: u64 = 1 << 63;
 
-/// The least row id whose key is not less than this one; [`ROWS_END`] if there is none.
+/// Returns the smallest row ID whose key is at least `key`, or [`ROWS_END`] if there is none.
 #[must_use]
 pub fn row_from(key: &[u8]) -> u64 {
     let mut raw = [0; 8];
@@ -47,21 +48,21 @@ pub fn row_from(key: &[u8]) -> u64 {
     u64::from_be_bytes(raw).saturating_add(u64::from(key.len() > len)).min(ROWS_END)
 }
 
-/// See the module.
+/// A table leaf that a storage node has reduced to the requested rows and columns.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Excerpt {
-    /// The page's.
+    /// The page LSN of the leaf.
     pub lsn: Lsn,
-    /// The tree that the leaf is of.
+    /// The root page of the leaf's tree.
     pub root: PageId,
-    /// The rows that belong to the leaf.
+    /// The range of row IDs that the leaf covers.
     pub ids: Range<u64>,
     rows: Bytes,
     writers: Bytes,
 }
 
 impl Excerpt {
-    /// Reads what [`Cutter::cut`] made.
+    /// Decodes the output of [`Cutter::cut`].
     pub fn decode(bytes: &Bytes) -> Result<Excerpt, DecodeError> {
         let mut r = Reader::new(bytes);
         let (lsn, root, ids) = (Lsn(r.u64()?), PageId(r.u64()?), r.u64()?..r.u64()?);
@@ -74,18 +75,19 @@ impl Excerpt {
         Ok(Excerpt { lsn, root, ids, rows, writers })
     }
 
-    /// About the bytes that it took to send.
+    /// Returns the approximate size on the wire, in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
         self.rows.len() + self.writers.len()
     }
 
-    /// The transactions that wrote the newest versions of the leaf's rows.
+    /// Iterates over the transactions that wrote the newest versions of the leaf's rows.
     pub fn writers(&self) -> impl Iterator<Item = u64> {
         self.writers.as_chunks().0.iter().map(|raw| u64::from_le_bytes(*raw))
     }
 
-    /// Appends its rows to `out` as a table keeps them, with NULL in columns that are not wanted, and tells the id and place of each.
+    /// Appends the rows to `out` in the table's row format, with NULL in unrequested columns. Calls `each` with every row's ID and
+    /// byte range.
     pub fn unpack(
         &self,
         selection: &Selection,

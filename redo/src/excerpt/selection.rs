@@ -1,8 +1,9 @@
-//! Which columns and rows of a table a scan wants. Tests only spare the engine rows: it asks all its conditions of those that come.
+//! The columns and predicates that a scan pushes down to storage. Predicates only reduce the rows sent: the engine still evaluates
+//! all its conditions on the rows that it receives.
 //!
 //! ```text
 //! varint  columns, and for each a byte: its size << 1 | wanted
-//! ..      tests: varint column, tag, operands
+//! ..      predicates: varint column, tag, operands
 //! ```
 
 use std::ops::RangeInclusive;
@@ -10,11 +11,11 @@ use std::ops::RangeInclusive;
 use super::shape::Shape;
 use crate::codec::{DecodeError, Reader, put_byte_string, put_varint};
 
-/// More than a table can have.
+/// The maximum number of columns, which is more than any table has.
 const COLUMNS_MAX: usize = 2048;
-/// The size of a column has seven bits.
+/// The maximum fixed column size, which is encoded in seven bits.
 const SIZE_MAX: u8 = 127;
-/// Tests of a selection, values of a test, and bytes of a value: so a storage node's work for a row is bounded.
+/// The limits on predicates per selection, values per predicate and bytes per value, which bound a storage node's work per row.
 const TESTS_MAX: usize = 16;
 const VALUES_MAX: usize = 16;
 const TEXT_MAX: usize = 256;
@@ -30,49 +31,49 @@ const CONTAINS: u8 = 6;
 /// A column of a table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Column {
-    /// Bytes of each value; zero where that varies.
+    /// The size of each value in bytes, or zero for a variable-length column.
     pub size: u8,
-    /// Somebody looks at it.
+    /// Whether the scan needs this column.
     pub is_wanted: bool,
 }
 
-/// What a value must be for its row to be wanted. NULL passes the first alone.
+/// A predicate on one column. NULL satisfies only `Null`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Test {
-    /// NULL.
+    /// The value is NULL.
     Null,
-    /// Anything else.
+    /// The value is not NULL.
     NotNull,
-    /// A signed number of 1, 2, 4 or 8 bytes in one of these ranges.
+    /// The value is a signed integer of 1, 2, 4 or 8 bytes in one of these ranges.
     Within(Vec<RangeInclusive<i64>>),
-    /// Of varying size, as those below: one of these.
+    /// The variable-length value equals one of these byte strings.
     Among(Vec<Vec<u8>>),
-    /// With these bytes at its start.
+    /// The variable-length value starts with these bytes.
     StartsWith(Vec<u8>),
-    /// At its end.
+    /// The variable-length value ends with these bytes.
     EndsWith(Vec<u8>),
-    /// Anywhere.
+    /// The variable-length value contains these bytes.
     Contains(Vec<u8>),
 }
 
-/// See the module.
+/// The projection and predicates that a scan pushes down to storage.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Selection {
     columns: Vec<Column>,
     pub(super) shape: Shape,
-    /// By column.
+    /// The predicates, each with its column index.
     pub(super) tests: Vec<(usize, Test)>,
 }
 
 impl Selection {
-    /// Of all rows of a table with these columns; `None` if a request cannot describe them.
+    /// Creates a selection of all rows of a table with these columns. Returns `None` if the columns cannot be encoded.
     #[must_use]
     pub fn new(columns: Vec<Column>) -> Option<Selection> {
         let fits = columns.len() <= COLUMNS_MAX && columns.iter().all(|column| column.size <= SIZE_MAX);
         fits.then(|| Selection { shape: Shape::new(&columns), columns, tests: Vec::new() })
     }
 
-    /// Leaves out the rows that fail a test. False, and nothing changes, if it does not suit the column or is beyond the limits.
+    /// Adds a predicate. Returns false and changes nothing if it does not suit the column's type or exceeds the limits.
     pub fn require(&mut self, column: usize, test: Test) -> bool {
         let Some(Column { size, .. }) = self.columns.get(column) else { return false };
         let is_text = |text: &Vec<u8>| *size == 0 && text.len() <= TEXT_MAX;
@@ -87,7 +88,7 @@ impl Selection {
         is_taken
     }
 
-    /// Whether it leaves nothing out.
+    /// Whether the selection includes all rows and columns.
     #[must_use]
     pub fn is_all(&self) -> bool {
         self.tests.is_empty() && self.columns.iter().all(|column| column.is_wanted)
@@ -102,7 +103,7 @@ impl Selection {
         }
     }
 
-    /// Reads all that is left.
+    /// Decodes a selection from all remaining bytes.
     pub(crate) fn decode(r: &mut Reader<'_>) -> Result<Selection, DecodeError> {
         let what = "columns of a selection";
         let column = |byte: &u8| Column { size: byte >> 1, is_wanted: byte & 1 == 1 };

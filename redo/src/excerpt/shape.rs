@@ -1,7 +1,8 @@
-//! Where the columns lie in a plain row (`docs/formats/engine-rows.md`): one that has all of its table's columns, and all values within.
+//! Packs and unpacks the requested columns of a plain row (`docs/formats/engine-rows.md`). A plain row has all of its table's
+//! columns and stores all values inline.
 //!
-//! Packed, such a row is the bytes of its bitmap and of its columns of fixed size that are wanted, then a byte string for each wanted
-//! column of varying size.
+//! A packed row consists of the relevant bytes of the null bitmap, the requested fixed-size columns, and a byte string for each
+//! requested variable-length column.
 
 use std::ops::Range;
 
@@ -14,15 +15,16 @@ use crate::codec::{DecodeError, Reader, put_byte_string};
 /// The length of an end offset in a plain row.
 const END: usize = end_size(false);
 
-/// See the module.
+/// The positions of the requested columns within a plain row.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Shape {
     pub(super) offsets: RowOffsets,
-    /// What is wanted: of the bitmap; of it and the columns of fixed size; of the others.
+    /// The requested bytes of the null bitmap. `fixed` has these plus the requested fixed-size columns, and `varying` the
+    /// requested variable-length columns.
     nulls: Range<usize>,
     fixed: Vec<Range<usize>>,
     varying: Vec<usize>,
-    /// A row with NULL in all columns that are not wanted, and zero bytes in the others.
+    /// A template row with NULL in all unrequested columns and zero bytes in the others.
     blank: Vec<u8>,
 }
 
@@ -52,7 +54,7 @@ impl Shape {
         Shape { offsets, nulls, fixed, varying, blank }
     }
 
-    /// Appends what is wanted of a row; `None` if it is damaged.
+    /// Appends the requested parts of a row. Returns `None` if the row is damaged.
     #[inline]
     pub(super) fn pack(&self, row: &[u8], out: &mut Vec<u8>) -> Option<()> {
         self.fixed.iter().for_each(|place| out.extend_from_slice(&row[place.clone()]));
@@ -62,7 +64,7 @@ impl Shape {
         Some(())
     }
 
-    /// Appends the row of which that was taken.
+    /// Reads a packed row and appends it in the table's row format.
     #[inline]
     pub(super) fn unpack(&self, r: &mut Reader<'_>, out: &mut Vec<u8>) -> Result<(), DecodeError> {
         let start = out.len();
@@ -74,7 +76,7 @@ impl Shape {
         self.nulls.clone().for_each(|at| row[at] |= self.blank[at]);
         for (n, ordinal) in self.varying.iter().enumerate() {
             out.extend_from_slice(r.byte_string(PAGE_SIZE, "length of a value")?);
-            // Those that are not wanted behind it are empty: they end where it does.
+            // The unrequested columns that follow are empty, so they share this column's end offset.
             let end = ((out.len() - start - self.blank.len()) as u16).to_le_bytes();
             let (ends, _) = out[start..][self.offsets.ends..self.blank.len()].as_chunks_mut::<END>();
             let next = self.varying.get(n + 1).copied().unwrap_or(ends.len());

@@ -1,10 +1,10 @@
-//! Over leaves that are made by hand, as the formats describe them. That an engine's are the same is tested there.
+//! Tests on leaves built by hand from the format documentation. The engine's tests check that its leaves match.
 
 use proptest::prelude::*;
 
 use super::*;
 
-/// A table `(int, text, bigint, text)`.
+/// Returns a selection on a table `(int, text, bigint, text)`.
 fn selection(wanted: [bool; 4]) -> Selection {
     let column = |(size, is_wanted)| Column { size, is_wanted };
     Selection::new([4, 0, 8, 0].into_iter().zip(wanted).map(column).collect()).unwrap()
@@ -21,7 +21,7 @@ fn row(a: Option<i32>, b: Option<&str>, c: Option<i64>, d: Option<&str>) -> Vec<
     row
 }
 
-/// The only leaf of tree 9, of rows with id, writer, and whether they are deleted.
+/// Builds the only leaf of tree 9 from rows given as (ID, writer, is deleted, data).
 fn leaf(rows: &[(u64, u64, bool, Vec<u8>)]) -> [u8; PAGE_SIZE] {
     let (mut page, mut heap) = ([0; PAGE_SIZE], PAGE_SIZE);
     (page[0], page[24], page[26], page[56]) = (77, 3, rows.len() as u8, 9);
@@ -43,7 +43,7 @@ fn some_leaf() -> [u8; PAGE_SIZE] {
         (2, 50, false, row(Some(7), None, Some(2), Some("tart"))),
         (4, 51, true, row(Some(7), Some("gone"), Some(3), None)),
         (900, 50, false, row(None, Some("plum"), None, None)),
-        // From before the table had more columns.
+        // A row written before columns were added to the table.
         (901, 52, false, vec![1, 0, 0, 9, 0, 0, 0]),
         (ROWS_END | 1, 53, false, Vec::new()),
     ])

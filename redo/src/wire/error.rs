@@ -1,4 +1,4 @@
-//! Why a storage node refuses or fails, and what the caller can do about it.
+//! The errors that a storage node returns, and what the caller can do about each.
 
 use crate::codec::{DecodeError, Reader, put_byte_string};
 use crate::{ClusterId, Lsn, MembershipEpoch, NodeId, SegmentId, VolumeEpoch};
@@ -26,16 +26,15 @@ pub enum SegmentError {
     /// The node has no such segment. Nothing was written.
     #[error("no segment {segment:?} on this node")]
     UnknownSegment {
-        /// Which.
         segment: SegmentId,
     },
-    /// The segment misses log below the read point. Ask another copy.
+    /// The segment lacks log below the read point. Try another copy.
     #[error("segment is complete to {scl} only; ask another copy")]
     NotComplete {
         /// Segment complete LSN.
         scl: Lsn,
     },
-    /// Versions of that age have been collected.
+    /// The page versions at this read point have been garbage collected.
     #[error("read point is below {pgmrpl}, the oldest that is still kept")]
     ReadPointTooOld {
         /// Lowest LSN that can be read.
@@ -44,43 +43,43 @@ pub enum SegmentError {
     /// The stored bytes are damaged. The copy is not served; ask another one.
     #[error("damaged on this node: {what}; ask another copy")]
     Damaged {
-        /// What and where.
+        /// A description of the damage and its location.
         what: String,
     },
-    /// The device is full: no new log until space returns. Reads go on.
+    /// The device is full. New log is rejected until space is freed, but reads continue.
     #[error("device full: no log is accepted until space returns; reads go on")]
     DeviceFull,
-    /// Too much is waiting. Nothing was written; try again later.
+    /// Too many requests are queued. Nothing was written; try again later.
     #[error("overloaded: try again")]
     Overloaded,
     /// The request is malformed or breaks a rule of the protocol. Nothing was written.
     #[error("bad request: {what}")]
     BadRequest {
-        /// What is wrong.
+        /// A description of the problem.
         what: String,
     },
-    /// The caller looks for another cluster.
+    /// The node belongs to a different cluster than the caller expected.
     #[error("this node belongs to cluster {ours:?}")]
     WrongCluster {
         /// The node's cluster.
         ours: ClusterId,
     },
-    /// The caller looks for another node.
+    /// The node has a different ID than the caller expected.
     #[error("this is {ours:?}")]
     WrongNode {
         /// The node's id.
         ours: NodeId,
     },
-    /// The node is stopping: after a failed write or flush it does not go on.
+    /// The node is stopping, as it does after a failed write or flush.
     #[error("the node is stopping: {what}")]
     Stopping {
-        /// Why.
+        /// The reason for stopping.
         what: String,
     },
 }
 
 impl SegmentError {
-    /// True when the same request may succeed later or at another copy.
+    /// Whether the same request may succeed later or at another copy.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         !matches!(

@@ -5,7 +5,7 @@ use crate::{Lsn, MembershipEpoch, PgId, SegmentId, TruncationRange, VolumeEpoch,
 
 use super::Epochs;
 
-/// Most truncation ranges in one message.
+/// The maximum number of truncation ranges in one message.
 const MAX_RANGES: usize = 1 << 20;
 
 pub(super) fn put_u64(out: &mut Vec<u8>, value: u64) {

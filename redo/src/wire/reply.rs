@@ -1,4 +1,4 @@
-//! What a storage node answers.
+//! The replies of a storage node.
 
 use bytes::Bytes;
 
@@ -9,10 +9,9 @@ use crate::{
     ClusterId, Lsn, NodeId, PAGE_SIZE, PageId, RecordLinks, SegmentId, TruncationRange, VolumeEpoch,
 };
 
-/// Where one segment stands.
+/// The state of one segment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SegmentState {
-    /// Which.
     pub segment: SegmentId,
     /// Durable epochs.
     pub epochs: Epochs,
@@ -25,86 +24,83 @@ pub struct SegmentState {
     /// Lowest LSN whose record links are still in the log: [`super::Request::ReadChain`] and
     /// [`super::Request::ReadLog`] answer only above it.
     pub log_start: Lsn,
-    /// Known truncation ranges.
+    /// The segment's truncation ranges.
     pub truncations: Vec<TruncationRange>,
 }
 
-/// A storage node's answer.
+/// A storage node's reply.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reply {
-    /// This is the node; the connection is good.
+    /// The node accepts the connection and identifies itself.
     Hello {
-        /// Its cluster.
         cluster: ClusterId,
-        /// Its id.
         node: NodeId,
     },
     /// Everything up to the SCL is durable on this segment.
     Appended {
-        /// Which segment.
         segment: SegmentId,
         /// Segment complete LSN.
         scl: Lsn,
     },
-    /// A page image, sealed (checksum up to date).
+    /// A page image with an up-to-date checksum.
     Page {
-        /// [`PAGE_SIZE`] bytes.
+        /// The image, [`PAGE_SIZE`] bytes long.
         image: Bytes,
     },
-    /// What became of each page that [`super::Request::ReadPages`] names, in its order.
+    /// The result for each page of a [`super::Request::ReadPages`], in request order.
     PageResults(Vec<PageResult>),
-    /// The same where it has a selection: the [`crate::excerpt`] of each page, or none for one that is to be read whole.
+    /// The result for each page of a read with a selection: its filtered form ([`crate::excerpt`]), or `None` if the page must be
+    /// read whole.
     Excerpts(Vec<Option<Bytes>>),
     /// State of one segment.
     State(SegmentState),
     /// Record links in chain order.
     Chain {
-        /// The links.
         links: Vec<RecordLinks>,
-        /// True when the segment's chain has no record behind the last of these.
+        /// Whether the segment's chain has no record after the last of these.
         complete: bool,
     },
-    /// Whole batches, one behind the other.
+    /// Complete log batches, concatenated.
     Log {
-        /// Their bytes.
+        /// The encoded batches.
         batches: Bytes,
-        /// LSN of the last record among them; `after` of the request when there is none.
+        /// The LSN of the last record returned, or the request's `after` if there is none.
         last: Lsn,
     },
     /// State of every segment on the node.
     Status(Vec<SegmentState>),
-    /// Images of pages, for a copy.
+    /// Page images for copying a segment.
     Pages(PagesReply),
     /// Epochs of the truncation ranges that void nothing in the segment's log, in order.
     ObsoleteRanges(Vec<VolumeEpoch>),
-    /// Refused or failed.
+    /// The request was refused or failed.
     Error(SegmentError),
 }
 
-/// One page of several that were asked for together.
+/// The result for one page of a multi-page read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PageResult {
-    /// Its image, [`PAGE_SIZE`] bytes, sealed. The frame has no checksum over it.
+    /// The page image, [`PAGE_SIZE`] bytes with its own checksum. The frame's checksum does not cover it.
     Image(Bytes),
-    /// It was never written: the zero page.
+    /// The page was never written and is all zeros.
     Zero,
-    /// This copy does not give it, or not soon: the node's log says why. It is to be asked for by itself.
+    /// This copy cannot return the page promptly, and the node's log has the reason. The caller should request the page
+    /// individually.
     Failed,
 }
 
-/// One part of a copy of a segment's pages.
+/// One chunk of the pages of a segment that is being copied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PagesReply {
-    /// Every image holds all records of its page at or below this LSN, which is that of a record of the group: the log
-    /// goes on behind it.
+    /// The LSN of a record of the group. Every image includes all records of its page up to it, and the log continues after it.
     pub point: Lsn,
     /// Highest VDL seen by the sender.
     pub vdl: Lsn,
     /// No reader has a lower read point, and no image holds a record above it.
     pub pgmrpl: Lsn,
-    /// Where the next part starts; `None` behind the last page.
+    /// The first page of the next chunk, or `None` after the last page.
     pub next: Option<PageId>,
-    /// The images one behind the other, in page order, sealed, [`PAGE_SIZE`] bytes each.
+    /// The concatenated images in page order, [`PAGE_SIZE`] bytes each, with checksums.
     pub images: Bytes,
 }
 
@@ -121,7 +117,7 @@ const OBSOLETE_RANGES: u8 = 137;
 const PAGE_RESULTS: u8 = 138;
 const EXCERPTS: u8 = 139;
 
-/// What stands for each [`PageResult`].
+/// The wire tags of the [`PageResult`] variants.
 const IMAGE: u8 = 0;
 const ZERO: u8 = 1;
 const FAILED: u8 = 2;
@@ -130,7 +126,7 @@ const FAILED: u8 = 2;
 const MIN_STATE: usize = 64;
 
 impl Reply {
-    /// The frame kind.
+    /// Returns the frame kind.
     #[must_use]
     pub fn kind(&self) -> u8 {
         match self {
@@ -149,7 +145,7 @@ impl Reply {
         }
     }
 
-    /// The frame's payload.
+    /// Encodes the frame's payload.
     #[must_use]
     pub fn payload(&self) -> Vec<u8> {
         let mut out = Vec::new();
@@ -231,7 +227,7 @@ impl Reply {
 }
 
 impl PageResult {
-    /// A reply's payload in front of the images: how many results, and a byte for each.
+    /// Encodes the part of the payload before the images: the number of results and a tag byte for each.
     #[must_use]
     pub fn head(results: &[PageResult]) -> Vec<u8> {
         debug_assert!(results.len() <= super::Request::READ_PAGES_MAX);
@@ -243,7 +239,7 @@ impl PageResult {
         std::iter::once(results.len() as u8).chain(kinds).collect()
     }
 
-    /// The images, which follow.
+    /// Iterates over the images that follow the head in the payload.
     pub fn images(results: &[PageResult]) -> impl Iterator<Item = &Bytes> + Clone {
         results.iter().filter_map(|result| match result {
             PageResult::Image(image) => Some(image),

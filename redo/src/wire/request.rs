@@ -1,4 +1,4 @@
-//! What a storage node is asked.
+//! The requests to a storage node.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::{
     ClusterId, Lsn, MembershipEpoch, NodeId, PageId, SegmentId, SegmentKind, TruncationRange, VolumeEpoch,
 };
 
-/// Both epochs that ride on every read, write and gossip message.
+/// The two epochs that every read, write and gossip message carries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Epochs {
     /// Volume epoch of the sender.
@@ -20,7 +20,7 @@ pub struct Epochs {
     pub membership: MembershipEpoch,
 }
 
-/// Who opened the connection.
+/// The kind of process that opened the connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PeerKind {
     /// An engine (writer or reader).
@@ -34,7 +34,7 @@ pub enum PeerKind {
 /// One batch for one segment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Append {
-    /// For whom.
+    /// The target segment.
     pub segment: SegmentId,
     /// Epochs of the sender, checked against the segment's. The batch's header names the volume epoch under which its
     /// records were written, which is lower when a later writer brings a copy up to date from another one.
@@ -44,10 +44,10 @@ pub struct Append {
 }
 
 impl Append {
-    /// Bytes of the payload in front of the batch.
+    /// The size of the payload before the batch, in bytes.
     pub const PREFIX: usize = 28;
 
-    /// The payload's bytes in front of the batch, for vectored writes: `[prefix, batch]` is the payload.
+    /// Encodes the part of the payload before the batch, for vectored writes: the payload is `[prefix, batch]`.
     #[must_use]
     pub fn prefix(segment: SegmentId, epochs: Epochs) -> [u8; Self::PREFIX] {
         let mut out = [0; Self::PREFIX];
@@ -62,136 +62,122 @@ impl Append {
 /// A request to a storage node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Request {
-    /// First on every connection. Refused with [`super::SegmentError::WrongCluster`] or
-    /// [`super::SegmentError::WrongNode`] when the caller looks for another one. Reply: `Hello`.
+    /// The first request on every connection. It fails with [`super::SegmentError::WrongCluster`] or
+    /// [`super::SegmentError::WrongNode`] if the caller expects a different cluster or node. Reply: `Hello`.
     Hello {
         /// The caller's cluster.
         cluster: ClusterId,
-        /// The node that the caller believes to talk to.
+        /// The node that the caller expects to reach.
         node: NodeId,
-        /// Who calls.
+        /// The kind of caller.
         peer: PeerKind,
     },
     /// Appends a batch. Reply once durable: `Appended` with the SCL, which may cover several appends.
     Append(Append),
     /// Reads a page as of `read_point`. Reply: `Page`.
     ReadPage {
-        /// Where.
         segment: SegmentId,
         /// Epochs of the reader.
         epochs: Epochs,
-        /// Which page.
         page: PageId,
-        /// Newest image at or below this LSN.
+        /// The read point: the newest image at or below this LSN is returned.
         read_point: Lsn,
-        /// The segment must be complete to here: LSN of the last record of this protection group at or below the read
-        /// point. Lower than the read point where the group was idle.
+        /// The LSN up to which the segment must be complete: that of the protection group's last record at or below the read
+        /// point. It is lower than the read point if the group was idle.
         required_scl: Lsn,
     },
-    /// Reads several pages as `ReadPage` reads one, at most [`Request::READ_PAGES_MAX`]. Only for nodes that know
-    /// [`crate::Feature::ReadPages`]. Reply: `PageResults`, with a result for each of them: those that fail are asked for singly.
+    /// Reads up to [`Request::READ_PAGES_MAX`] pages, like `ReadPage`. Requires [`crate::Feature::ReadPages`]. Reply:
+    /// `PageResults`, with one result per page. The caller requests failed pages individually.
     ReadPages {
-        /// Where.
         segment: SegmentId,
         /// Epochs of the reader.
         epochs: Epochs,
-        /// Newest images at or below this LSN.
+        /// The read point: the newest images at or below this LSN are returned.
         read_point: Lsn,
-        /// The segment must be complete to here, as for `ReadPage`.
+        /// The LSN up to which the segment must be complete, as for `ReadPage`.
         required_scl: Lsn,
-        /// Which pages.
         pages: Vec<PageId>,
-        /// They are leaves of a table, of which no more than this is wanted. Only for nodes that know [`crate::Feature::Excerpts`]. The
-        /// reply is `Excerpts` then.
+        /// If set, the pages are table leaves to filter with this selection, and the reply is `Excerpts`. Requires
+        /// [`crate::Feature::Excerpts`].
         selection: Option<Arc<Selection>>,
     },
-    /// Makes an empty segment; does nothing when it exists. Only for a segment that the metadata service knows as not
-    /// created yet: an existing one that lost its disk must never come back empty. Reply: `State`.
+    /// Creates an empty segment, or does nothing if it exists. It is only for segments that the metadata service lists as not yet
+    /// created, because a segment that lost its disk must never come back empty. Reply: `State`.
     CreateSegment {
-        /// Which.
         segment: SegmentId,
-        /// Epochs it starts with.
+        /// The segment's initial epochs.
         epochs: Epochs,
-        /// What it is to keep. A full segment is asked for as it was before there were tails.
+        /// The kind of segment. `Full` is encoded by omission, for compatibility with builds that predate tail segments.
         kind: SegmentKind,
     },
     /// Records a new volume epoch durably: from now on everything with a lower one is refused. Reply: `State`.
     OpenSegment {
-        /// Which.
         segment: SegmentId,
         /// The opener's epochs.
         epochs: Epochs,
     },
-    /// Asks for the links of the records of the unbroken chain above `after`, in order. Reply: `Chain`.
+    /// Reads the links of the records in the unbroken chain above `after`, in order. Reply: `Chain`.
     ReadChain {
-        /// Which.
         segment: SegmentId,
-        /// The asker's epochs.
+        /// The caller's epochs.
         epochs: Epochs,
-        /// Links of records with LSN > `after`.
+        /// Only records with a higher LSN are returned.
         after: Lsn,
-        /// At most so many.
+        /// The maximum number of links to return.
         max_records: u32,
     },
-    /// Asks for log: batches of the unbroken chain that hold records in `(after, up_to]`, each cut to that upper end.
-    /// Reply: `Log`.
+    /// Reads the batches of the unbroken chain that hold records in `(after, up_to]`, each truncated at `up_to`. Reply: `Log`.
     ReadLog {
-        /// Which.
         segment: SegmentId,
-        /// The asker's epochs.
+        /// The caller's epochs.
         epochs: Epochs,
-        /// Above this LSN.
+        /// The exclusive lower bound.
         after: Lsn,
-        /// At or below this LSN.
+        /// The inclusive upper bound.
         up_to: Lsn,
-        /// Stop behind the batch that reaches so many bytes.
+        /// The reply ends after the batch that reaches this size.
         max_bytes: u32,
     },
-    /// Makes `ranges` the segment's truncation ranges, durably. Reply: `State`. The list replaces the one there: a range
-    /// that the opener did not learn of belongs to an opening that never completed, so its VDL does not hold, and the
-    /// segment must forget it (and may then be given records that the range had voided).
+    /// Durably replaces the segment's truncation ranges with `ranges`. Reply: `State`. A range that the opener does not know
+    /// belongs to an opening that never completed, so its VDL is not valid. The segment must forget that range, and may then
+    /// receive records that it had voided.
     Truncate {
-        /// Which.
         segment: SegmentId,
         /// The opener's epochs.
         epochs: Epochs,
-        /// All ranges the opener knows, its own last.
+        /// All ranges that the opener knows, with its own range last.
         ranges: Vec<TruncationRange>,
     },
     /// Asks for the state of every segment on the node. Needs no epoch: it changes nothing. Reply: `Status`.
     Status,
-    /// One storage node asks another for the state of its copy. The sender has these epochs durably. A receiver with higher ones
-    /// refuses with [`super::SegmentError::Fenced`] or [`super::SegmentError::StaleMembership`], from which the sender
-    /// learns them; one with lower ones records the sender's first. Reply: `State`.
+    /// One storage node asks a peer for the state of its copy. The sender has stored these epochs durably. A receiver with higher
+    /// epochs refuses with [`super::SegmentError::Fenced`] or [`super::SegmentError::StaleMembership`], from which the sender
+    /// learns them. A receiver with lower epochs first records the sender's. Reply: `State`.
     Gossip {
-        /// Which segment.
         segment: SegmentId,
         /// The sender's epochs.
         epochs: Epochs,
     },
-    /// One storage node to another: images of pages in page order, each with every record of its page at or below `at`, and
-    /// perhaps newer ones, below which no reader has its read point. Only between copies with the same epochs that both know
+    /// One storage node reads page images from a peer, in page order. Each image includes every record of its page at or below
+    /// `at`, and possibly newer records that are not above any reader's read point. Both copies must have the same epochs and know
     /// the current opening's truncation range. Reply: `Pages`.
     CopyPages {
-        /// Which segment.
         segment: SegmentId,
         /// The sender's epochs.
         epochs: Epochs,
-        /// The point of the copy, as a reply named it; [`Lsn::ZERO`] asks the peer to name one.
+        /// The copy's LSN from an earlier reply, or [`Lsn::ZERO`] to let the peer choose one.
         at: Lsn,
-        /// From this page on.
+        /// The first page to return.
         from: PageId,
-        /// Stop behind the page that reaches so many bytes.
+        /// The reply ends after the page that reaches this size.
         max_bytes: u32,
     },
-    /// The writer reports how far the volume is durable and how far back readers may still read, where no batch carries that: the
-    /// volume is idle, or its next batch is held back. Nothing becomes durable by it. Reply: `State`.
+    /// The writer reports the VDL and the PGMRPL when no batch carries them, because the volume is idle or its next batch is
+    /// delayed. The request makes nothing durable. Reply: `State`.
     Advance {
-        /// Which segment.
         segment: SegmentId,
         /// The writer's epochs.
         epochs: Epochs,
-        /// The VDL.
         vdl: Lsn,
         /// The PGMRPL, at most the VDL.
         pgmrpl: Lsn,
@@ -199,16 +185,14 @@ pub enum Request {
     /// The opener asks which of the segment's truncation ranges void nothing in its log. Only for nodes that know
     /// [`crate::Feature::ObsoleteRanges`]. Reply: `ObsoleteRanges`.
     ObsoleteRanges {
-        /// Which segment.
         segment: SegmentId,
         /// The opener's epochs.
         epochs: Epochs,
     },
-    /// Has the copy archive what it has of the volume's log, if it is the one that does so, without waiting until that is worth an
-    /// object. Changes nothing else, and needs no epoch. Only for nodes that know [`crate::Feature::Branches`]. Reply: `State`, at once:
-    /// how far the archive is says the archive.
+    /// Asks the copy to archive its log now instead of waiting for a full object, if it is the copy responsible for archiving. It
+    /// changes nothing else and needs no epoch. Requires [`crate::Feature::Branches`]. Reply: `State`, immediately; progress must
+    /// be read from the archive itself.
     Archive {
-        /// Which segment.
         segment: SegmentId,
     },
 }
@@ -230,17 +214,17 @@ const ARCHIVE: u8 = 14;
 const READ_PAGES: u8 = 15;
 const READ_EXCERPTS: u8 = 16;
 
-/// Behind the epochs of a segment that is to be made: it is a tail.
+/// The byte after the epochs in `CreateSegment` that requests a tail segment.
 const TAIL: u8 = 1;
 
 impl Request {
     /// Frame kind of [`Request::Append`], for senders that write the payload in parts.
     pub const APPEND: u8 = APPEND;
-    /// Most pages that one request reads: their images are half a megabyte, an eighth of the largest frame, so that acknowledgements on
-    /// the same connection do not wait for long behind them.
+    /// The maximum number of pages per read request. Their images take half a megabyte, an eighth of the largest frame, so
+    /// acknowledgements on the same connection are not delayed for long.
     pub const READ_PAGES_MAX: usize = 64;
 
-    /// The frame kind.
+    /// Returns the frame kind.
     #[must_use]
     pub fn kind(&self) -> u8 {
         match self {
@@ -263,7 +247,7 @@ impl Request {
         }
     }
 
-    /// The frame's payload.
+    /// Encodes the frame's payload.
     #[must_use]
     pub fn payload(&self) -> Vec<u8> {
         let mut out = Vec::new();

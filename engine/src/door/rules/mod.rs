@@ -1,14 +1,14 @@
-//! Who may come from where and how it shows that it is who it says: the rules of a file like PostgreSQL's pg_hba.conf.
+//! Client authentication rules in the format of PostgreSQL's pg_hba.conf.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | this one | what a rule is, and which one counts for a client |
-//! | [`parse`] | a line to a rule, with PostgreSQL's words for what is wrong |
-//! | [`words`] | quotes, comments, lists, lines that go on |
-//! | [`network`] | addresses |
-//! | [`shown`] | the file as SQL shows it |
+//! | this one | rule types and matching |
+//! | [`parse`] | parses a line into a rule, with PostgreSQL's error messages |
+//! | [`words`] | tokenizes quotes, comments, lists and continuation lines |
+//! | [`network`] | addresses and netmasks |
+//! | [`shown`] | the rows of `pg_hba_file_rules` |
 //!
-//! What must hold: the first rule that fits decides, and where none fits nobody is let in.
+//! Invariants: the first matching rule decides, and a client that matches no rule is rejected.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -23,117 +23,117 @@ pub use network::Network;
 pub use parse::{Mistake, parse};
 use words::Field;
 
-/// The connections that a rule is about.
+/// The connection types that a rule matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Connections {
-    /// Unix-domain sockets, or GSSAPI encryption: there are none here, so the rule never fits.
+    /// Unix-domain sockets or GSSAPI encryption. Neither is supported, so the rule never matches.
     None,
-    /// `host`: all of TCP.
+    /// `host`: all TCP connections.
     All,
-    /// `hostssl`.
+    /// `hostssl`: TLS connections only.
     Encrypted,
-    /// `hostnossl`.
+    /// `hostnossl`: unencrypted connections only.
     Plain,
 }
 
-/// The addresses that a rule is about.
+/// The client addresses that a rule matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Addresses {
-    /// `all`.
+    /// `all`: any address.
     All,
-    /// `samehost`: those of the server.
+    /// `samehost`: the server's own addresses.
     SameHost,
-    /// `samenet`: those of the networks that the server is in.
+    /// `samenet`: any address in one of the server's subnets.
     SameNet,
-    /// A network.
+    /// Any address in the given network.
     Network(Network),
 }
 
-/// How a client shows that it is who it says.
+/// An authentication method of pg_hba.conf.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Method {
-    /// Not at all.
+    /// `trust`: accepts the client without authentication.
     Trust,
-    /// It cannot.
+    /// `reject`: always rejects the client.
     Reject,
     /// `scram-sha-256`.
     Scram,
-    /// `md5`, or SCRAM where the role has a verifier for that.
+    /// `md5`, or SCRAM if the role has a SCRAM verifier.
     Md5,
-    /// `password`: in clear.
+    /// `password`: a cleartext password.
     Password,
-    /// `cert`: by its certificate alone.
+    /// `cert`: the client certificate only.
     Certificate,
-    /// `peer`: only on Unix-domain sockets.
+    /// `peer`: valid only on Unix-domain sockets.
     Peer,
 }
 
-/// What a client's certificate has to be, beside the method.
+/// The client certificate that a rule requires in addition to its method.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ClientCertificate {
-    /// None is needed.
+    /// No certificate is required.
     Any,
-    /// `clientcert=verify-ca`: one that is signed by an authority that is trusted here.
+    /// `clientcert=verify-ca`: a certificate signed by a trusted authority.
     Signed,
-    /// `clientcert=verify-full`: one whose common name is the user's, too.
+    /// `clientcert=verify-full`: a trusted certificate whose common name is the user name.
     Named,
 }
 
-/// A line of the file.
+/// One rule of pg_hba.conf.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rule {
-    /// Its number.
+    /// The line number in the file.
     pub line: usize,
-    /// Connections that it is about.
+    /// The connection types that the rule matches.
     pub connections: Connections,
     databases: Field,
     users: Field,
-    /// Addresses that it is about.
+    /// The client addresses that the rule matches.
     pub addresses: Addresses,
-    /// What the client has to do.
+    /// The authentication method.
     pub method: Method,
-    /// What it has to have.
+    /// The required client certificate.
     pub certificate: ClientCertificate,
 }
 
-/// Who wants to come in.
+/// A connection attempt to match against the rules.
 #[derive(Debug, Clone, Copy)]
 pub struct Caller<'a> {
-    /// The role that it names.
+    /// The requested role.
     pub user: &'a str,
-    /// The database that it wants.
+    /// The requested database.
     pub database: &'a str,
-    /// Where it is.
+    /// The client's IP address.
     pub address: IpAddr,
     /// Whether the connection is encrypted.
     pub encrypted: bool,
 }
 
-/// What a rule may have to know of the world.
+/// The server state that rule matching needs: role memberships and network interfaces.
 pub trait Surroundings {
-    /// Whether the caller's role was granted another one, directly or through others.
+    /// Whether the caller's role is a direct or indirect member of role `of`.
     fn is_member(&self, of: &str) -> bool;
-    /// The server's own addresses with their networks.
+    /// Returns the server's own addresses with their netmasks.
     fn networks(&self) -> Vec<Network>;
 }
 
-/// All rules, in the order of the file.
+/// All rules, in file order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rules(Vec<Rule>);
 
 impl Rules {
-    /// The rule that decides about `caller`.
+    /// Returns the first rule that matches `caller`.
     #[must_use]
     pub fn find(&self, caller: &Caller<'_>, surroundings: &dyn Surroundings) -> Option<&Rule> {
         self.0.iter().find(|rule| rule.fits(caller, surroundings))
     }
 
-    /// All of them.
+    /// Iterates over the rules in file order.
     pub fn iter(&self) -> impl Iterator<Item = &Rule> {
         self.0.iter()
     }
 
-    /// The first line that lets somebody in from anywhere who shows nothing.
+    /// Returns the line number of the first rule that accepts clients from any address without authentication.
     #[must_use]
     pub fn open_line(&self) -> Option<usize> {
         let is_open = |rule: &&Rule| {
@@ -178,7 +178,7 @@ impl Rule {
             } else if word.is("samerole") || word.is("samegroup") {
                 surroundings.is_member(caller.database)
             } else {
-                // `replication` is about another protocol, not about a database of that name.
+                // The keyword `replication` matches replication connections, not a database of that name.
                 !word.is("replication") && word.text == caller.database
             }
         })
@@ -196,7 +196,7 @@ impl Rule {
 mod tests {
     use super::*;
 
-    /// A role `ann` who is in `staff`, on a host with the address 10.0.0.1 in 10.0.0.0/24.
+    /// A test environment with a role `ann` in `staff`, on a host with the address 10.0.0.1 in 10.0.0.0/24.
     struct World;
 
     impl Surroundings for World {

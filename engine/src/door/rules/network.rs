@@ -1,11 +1,11 @@
-//! Networks as pg_hba.conf writes them: `10.0.0.0/8`, `::1/128`, or an address with its mask.
+//! Networks in pg_hba.conf notation: `10.0.0.0/8`, `::1/128`, or an address followed by a mask.
 
 use std::net::IpAddr;
 use std::str::FromStr;
 
 use serde::Deserialize;
 
-/// An address with the bits that count.
+/// An IP address with its netmask.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Network {
@@ -16,7 +16,7 @@ pub struct Network {
 impl FromStr for Network {
     type Err = String;
 
-    /// `ADDRESS/BITS`, or one address.
+    /// Parses `ADDRESS/BITS` or a single address.
     fn from_str(text: &str) -> Result<Network, String> {
         match text.parse::<IpAddr>() {
             Ok(IpAddr::V4(_)) => Network::parse(&format!("{text}/32")),
@@ -35,10 +35,10 @@ impl TryFrom<String> for Network {
 }
 
 impl Network {
-    /// Reads `ADDRESS/BITS`; the error says what is wrong.
+    /// Parses `ADDRESS/BITS`.
     ///
     /// # Errors
-    /// In PostgreSQL's words.
+    /// PostgreSQL's message for the invalid input.
     pub fn parse(text: &str) -> Result<Network, String> {
         let (address, bits) =
             text.split_once('/').ok_or_else(|| "end-of-line before netmask specification".to_owned())?;
@@ -53,10 +53,10 @@ impl Network {
         Ok(Network { address, mask })
     }
 
-    /// Reads an address and the mask that stands behind it.
+    /// Parses an address and a separate netmask.
     ///
     /// # Errors
-    /// The same.
+    /// PostgreSQL's message for the invalid input.
     pub fn masked(address: &str, mask: &str) -> Result<Network, String> {
         let (address, mask) = (parse_address(address, "address")?, parse_address(mask, "mask")?);
         match address.is_ipv4() == mask.is_ipv4() {
@@ -65,19 +65,19 @@ impl Network {
         }
     }
 
-    /// Address and mask.
+    /// Returns the address and the netmask.
     #[must_use]
     pub fn parts(&self) -> (IpAddr, IpAddr) {
         (self.address, self.mask)
     }
 
-    /// The network around an address of this host.
+    /// Creates a network from an interface's address and netmask.
     #[must_use]
     pub fn around(address: IpAddr, mask: IpAddr) -> Network {
         Network { address, mask }
     }
 
-    /// Whether `other` is in it.
+    /// Whether the network contains `other`.
     #[must_use]
     pub fn contains(&self, other: IpAddr) -> bool {
         match (self.address, self.mask, other) {
@@ -91,13 +91,13 @@ impl Network {
         }
     }
 
-    /// Whether it is exactly this address, whatever the mask says of others.
+    /// Whether the network's address equals `address`, ignoring the netmask.
     #[must_use]
     pub fn is_at(&self, address: IpAddr) -> bool {
         self.address == address
     }
 
-    /// Whether every address is in it.
+    /// Whether the network contains every address.
     #[must_use]
     pub fn is_everywhere(&self) -> bool {
         self.mask.is_unspecified()

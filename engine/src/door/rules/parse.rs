@@ -1,16 +1,16 @@
-//! A line of pg_hba.conf to a rule. What is wrong is said in PostgreSQL's words.
+//! Parses the lines of pg_hba.conf into rules, with PostgreSQL's error messages.
 
 use std::fmt::{self, Display, Formatter};
 
 use super::words::{Field, Word, lines};
 use super::{Addresses, ClientCertificate, Connections, Method, Network, Rule, Rules};
 
-/// A line that is no rule.
+/// An invalid line of pg_hba.conf.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mistake {
-    /// Its number.
+    /// The line number.
     pub line: usize,
-    /// What is wrong with it.
+    /// The error message.
     pub cause: String,
 }
 
@@ -20,10 +20,10 @@ impl Display for Mistake {
     }
 }
 
-/// Reads the whole file.
+/// Parses the whole file.
 ///
 /// # Errors
-/// Every line that is wrong. A file without a single rule would let nobody in, and is one mistake.
+/// One entry for each invalid line. A file without rules is also an error, because it would reject every client.
 pub fn parse(text: &str) -> Result<Rules, Vec<Mistake>> {
     let (mut rules, mut mistakes) = (Vec::new(), Vec::new());
     for (line, fields) in lines(text) {
@@ -38,7 +38,7 @@ pub fn parse(text: &str) -> Result<Rules, Vec<Mistake>> {
     if mistakes.is_empty() { Ok(Rules(rules)) } else { Err(mistakes) }
 }
 
-/// A line's rule.
+/// Parses the fields of one line into a rule.
 pub(super) fn rule(line: usize, fields: &[Field]) -> Result<Rule, String> {
     if let Some(file) = fields.iter().flatten().find_map(|word| word.behind('@')) {
         return Err(format!(
@@ -127,7 +127,7 @@ fn options<'a>(
     method: Method,
     kind: &str,
 ) -> Result<ClientCertificate, String> {
-    // The method `cert` looks at the name as well.
+    // The method `cert` also checks the common name.
     let is_cert = method == Method::Certificate;
     let mut certificate = if is_cert { ClientCertificate::Named } else { ClientCertificate::Any };
     for word in words {

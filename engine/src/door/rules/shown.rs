@@ -1,4 +1,4 @@
-//! The file as `pg_hba_file_rules` shows it: every line, also those that are wrong.
+//! Builds the rows of `pg_hba_file_rules`, including those for invalid lines.
 
 use sextant_sql::{HostRule, HostRuleColumns};
 
@@ -6,7 +6,7 @@ use super::parse::rule;
 use super::words::{Field, lines};
 use super::{Addresses, ClientCertificate, Method, Rule};
 
-/// What the lines of a file say.
+/// Returns the `pg_hba_file_rules` rows for the text of a file.
 #[must_use]
 pub fn shown(text: &str) -> Vec<HostRule> {
     let show = |(line, fields): (usize, Vec<Field>)| match rule(line, &fields) {

@@ -1,32 +1,32 @@
-//! Lines and words of pg_hba.conf: quotes, comments, lists with commas, lines that go on.
+//! The tokenizer for pg_hba.conf: quotes, comments, comma-separated lists and continuation lines.
 
-/// A word, and whether it began with a quote: then it is a name and never means more.
+/// A token. A token that starts with a quote is always a name and never a keyword.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Word {
-    /// Without its quotes.
+    /// The text without quotes.
     pub(super) text: String,
-    /// It began with one.
+    /// Whether the token started with a quote.
     pub(super) quoted: bool,
 }
 
 impl Word {
-    /// Whether it is this word with a meaning of its own.
+    /// Whether the token is the unquoted `keyword`.
     #[must_use]
     pub(super) fn is(&self, keyword: &str) -> bool {
         !self.quoted && self.text == keyword
     }
 
-    /// What stands behind a sign that is not quoted: `+role`.
+    /// Returns the text after an unquoted prefix character, such as `role` in `+role`.
     #[must_use]
     pub(super) fn behind(&self, sign: char) -> Option<&str> {
         self.text.strip_prefix(sign).filter(|_| !self.quoted)
     }
 }
 
-/// A column: the words of a list.
+/// One field of a line: a comma-separated list of tokens.
 pub(super) type Field = Vec<Word>;
 
-/// The lines that say something, each with its number and its columns. A backslash at the end of a line lets it go on in the next.
+/// Returns the line number and fields of each non-empty line. A trailing backslash continues a line.
 #[must_use]
 pub(super) fn lines(text: &str) -> Vec<(usize, Vec<Field>)> {
     let mut found = Vec::new();
@@ -50,7 +50,7 @@ fn fields(line: &str) -> Vec<Field> {
     let mut fields = vec![Field::new()];
     let mut rest = line.chars().peekable();
     loop {
-        // Blanks and lone commas between words mean nothing.
+        // Skip whitespace and stray commas between tokens.
         while rest.next_if(|c| is_blank(*c) || *c == ',').is_some() {}
         let Some((word, goes_on)) = word(&mut rest) else { break };
         if let Some(field) = fields.last_mut() {
@@ -64,7 +64,7 @@ fn fields(line: &str) -> Vec<Field> {
     fields
 }
 
-/// The next word, and whether a comma behind it says that its list goes on.
+/// Returns the next token and whether a following comma continues its list.
 fn word(rest: &mut std::iter::Peekable<std::str::Chars<'_>>) -> Option<(Word, bool)> {
     let mut word = Word { text: String::new(), quoted: false };
     let (mut in_quotes, mut had_quotes) = (false, false);
@@ -79,7 +79,7 @@ fn word(rest: &mut std::iter::Peekable<std::str::Chars<'_>>) -> Option<(Word, bo
                 goes_on = true;
                 break;
             }
-            // Two of them inside of quotes are one.
+            // Inside quotes, a doubled quote is a literal quote.
             '"' if in_quotes && rest.next_if_eq(&'"').is_some() => word.text.push('"'),
             '"' => {
                 word.quoted |= word.text.is_empty() && !had_quotes;

@@ -1,4 +1,4 @@
-//! COPY's binary layout: a signature, then rows of counted fields, then a row count of -1.
+//! COPY's binary format: a signature, then rows that each start with a field count, then a field count of -1.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -7,19 +7,19 @@ use super::lines::ROW_BYTES_MAX;
 
 const SIGNATURE: &[u8; 11] = b"PGCOPY\n\xff\r\n\0";
 
-/// Writes what comes before the first row.
+/// Writes the file header.
 pub(in crate::session) fn write_header(out: &mut BytesMut) {
     out.put_slice(SIGNATURE);
     out.put_u32(0);
     out.put_u32(0);
 }
 
-/// Writes what comes after the last row.
+/// Writes the file trailer.
 pub(in crate::session) fn write_trailer(out: &mut BytesMut) {
     out.put_i16(-1);
 }
 
-/// Cuts a stream of binary COPY data into rows.
+/// A parser that splits a stream of binary COPY data into rows.
 #[derive(Debug, Default)]
 pub(in crate::session) struct Binary {
     input: BytesMut,
@@ -38,7 +38,7 @@ impl Binary {
         }
     }
 
-    /// The next row that is there as a whole.
+    /// Returns the next row, if it has been received completely.
     pub(in crate::session) fn next(&mut self) -> SqlResult<Option<Vec<Option<Bytes>>>> {
         if self.ended || (!self.started && !self.start()?) {
             return Ok(None);
@@ -59,7 +59,7 @@ impl Binary {
         Ok(Some(fields))
     }
 
-    /// No more data comes.
+    /// Checks at the end of input that no row is incomplete.
     pub(in crate::session) fn finish(&self) -> SqlResult<()> {
         if self.ended || (self.input.is_empty() && self.started) {
             Ok(())
@@ -92,7 +92,7 @@ impl Binary {
         Ok(true)
     }
 
-    /// The length of the first row, when all of it is there and it is one.
+    /// Returns the length of the first buffered row, or `None` if it is incomplete or is the trailer.
     fn row_len(&mut self) -> SqlResult<Option<usize>> {
         let mut rest = &self.input[..];
         if rest.len() < 2 {

@@ -1,4 +1,4 @@
-//! COPY's CSV layout: quoted fields, in which line ends and delimiters are data.
+//! COPY's CSV format, in which quoted fields may contain line ends and delimiters.
 
 use memchr::{memchr2, memchr3};
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -13,7 +13,7 @@ pub(super) struct Syntax {
     pub(super) escape: u8,
 }
 
-/// Takes a line apart. A field that was quoted is not NULL.
+/// Splits a line into fields. A quoted field is never NULL.
 pub(super) fn fields(line: &str, syntax: Syntax, null: &str, out: &mut Fields) -> SqlResult<()> {
     let mut rest = line;
     loop {
@@ -44,7 +44,7 @@ pub(super) fn fields(line: &str, syntax: Syntax, null: &str, out: &mut Fields) -
     }
 }
 
-/// Takes what is behind a quote up to the next one; what is behind that.
+/// Appends the text up to the closing quote to `out`, and returns the rest of the line.
 fn quoted<'l>(mut rest: &'l str, syntax: Syntax, out: &mut String) -> SqlResult<&'l str> {
     loop {
         let Some(at) = memchr2(syntax.quote, syntax.escape, rest.as_bytes()) else {
@@ -65,7 +65,7 @@ fn quoted<'l>(mut rest: &'l str, syntax: Syntax, out: &mut String) -> SqlResult<
     }
 }
 
-/// Writes one field; quotes are put where reading it back needs them, or where they are `forced`.
+/// Writes one field, with quotes if they are needed to read it back or if `forced` is set.
 pub(super) fn write(out: &mut String, text: &str, syntax: Syntax, null: &str, forced: bool) {
     let is_special = memchr3(syntax.delimiter, syntax.quote, b'\n', text.as_bytes()).is_some()
         || memchr::memchr(b'\r', text.as_bytes()).is_some();

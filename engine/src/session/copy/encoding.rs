@@ -1,4 +1,4 @@
-//! COPY data in other encodings than UTF-8: to text as it comes in, from text as it goes out.
+//! Converts COPY data between UTF-8 and other encodings.
 
 use encoding_rs::{DecoderResult, EncoderResult, Encoding};
 use sextant_sql::CopyEncoding;
@@ -6,19 +6,19 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::session::codes::UNTRANSLATABLE_CHARACTER;
 
-/// A character of UTF-8 may be cut in two; so many of its bytes may wait for the rest.
+/// The maximum length of a UTF-8 character, which bounds the bytes buffered when one is split across messages.
 const CHARACTER_BYTES_MAX: usize = 4;
 
-/// Makes text of bytes, however they are cut.
+/// A streaming decoder to UTF-8 that accepts input split at any byte.
 pub(in crate::session) struct Decoder {
     encoding: CopyEncoding,
-    /// Of the encodings that are none of the two below.
+    /// The decoder for encodings other than UTF-8 and LATIN1.
     other: Option<encoding_rs::Decoder>,
-    /// The first bytes of a character whose last ones have not come.
+    /// The bytes received so far of an incomplete character.
     begun: Vec<u8>,
 }
 
-/// The error for bytes that are no character, as PostgreSQL shows them: as many as the first one announces.
+/// Returns the error for an invalid byte sequence. Like PostgreSQL, it shows as many bytes as the lead byte implies.
 fn invalid(bytes: &[u8]) -> SqlError {
     let len = match bytes.first() {
         Some(0xc0..=0xdf) => 2,
@@ -46,7 +46,7 @@ fn untranslatable(bytes: &[u8], from: &str, to: &str) -> SqlError {
     )
 }
 
-/// Bytes that have to be UTF-8, without zeroes.
+/// Validates that `bytes` are UTF-8 without zero bytes.
 pub(in crate::session) fn utf8(bytes: &[u8]) -> SqlResult<&str> {
     match std::str::from_utf8(bytes) {
         Ok(text) => match memchr::memchr(0, bytes) {
@@ -64,7 +64,7 @@ impl Decoder {
         Decoder { encoding, other, begun: Vec::new() }
     }
 
-    /// Appends the text of `bytes`. After an error all that came before the broken character is there.
+    /// Decodes `bytes` and appends the text. After an error, `out` has everything before the invalid character.
     pub(in crate::session) fn decode(&mut self, bytes: &[u8], out: &mut String) -> SqlResult<()> {
         let before = out.len();
         let taken = match self.encoding {
@@ -75,7 +75,7 @@ impl Decoder {
             }
             _ => self.take_other(bytes, false, out),
         };
-        // A zero byte before another broken character comes first.
+        // A zero byte that precedes another invalid character is reported first.
         match memchr::memchr(0, &out.as_bytes()[before..]) {
             Some(at) => {
                 out.truncate(before + at);
@@ -85,7 +85,7 @@ impl Decoder {
         }
     }
 
-    /// No more bytes come.
+    /// Ends the input. Fails if the last character is incomplete.
     pub(in crate::session) fn finish(&mut self, out: &mut String) -> SqlResult<()> {
         if self.encoding != CopyEncoding::Utf8 && self.encoding != CopyEncoding::Latin1 {
             return self.take_other(&[], true, out);
@@ -142,7 +142,7 @@ impl Decoder {
                 }
             }
         }
-        // Bytes without a meaning in a Windows code page become control characters where browsers read them.
+        // The decoder follows browsers and maps the undefined bytes of Windows code pages to control characters. Reject those.
         let control = |c: char| ('\u{80}'..='\u{9f}').contains(&c);
         match out[start..].find(control) {
             Some(at) if self.encoding.is_windows() => {
@@ -155,7 +155,7 @@ impl Decoder {
     }
 }
 
-/// Appends text in an encoding.
+/// Appends `text` converted to `encoding`.
 pub(in crate::session) fn encode(text: &str, encoding: CopyEncoding, out: &mut Vec<u8>) -> SqlResult<()> {
     let refused = |c: char| {
         let mut bytes = [0; 4];

@@ -1,8 +1,8 @@
-//! COPY data cut into lines, as PostgreSQL does it: the first line end (LF, CR or both) is that of all lines, and in CSV one
-//! inside quotes is data.
+//! Splits COPY data into lines as PostgreSQL does: the first line end (LF, CR or CRLF) sets the style for all lines, and in CSV a
+//! line end inside quotes is data.
 //!
-//! What must hold: how the data is cut into messages changes nothing, and each byte is looked at once, so that a long field or a
-//! quote that is never closed costs no more than its length.
+//! Invariants: the result does not depend on message boundaries. Each byte is scanned once, so a long field or an unclosed quote
+//! takes linear time.
 
 use memchr::{memchr2, memchr3};
 use sextant_sql::CopyEncoding;
@@ -10,7 +10,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::encoding::Decoder;
 
-/// A row may be this long, so that data without a line end does not fill the memory.
+/// The maximum size of a row, so that data without a line end cannot exhaust memory.
 pub(super) const ROW_BYTES_MAX: usize = 256 << 20;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,21 +21,21 @@ enum LineEnd {
     CrLf,
 }
 
-/// CSV's quote and escape.
+/// The quote and escape characters for CSV, or `None` for the text format.
 pub(in crate::session) type Quotes = Option<(u8, u8)>;
 
-/// See the module.
+/// An incremental line splitter for COPY data.
 pub(in crate::session) struct Lines {
     quotes: Quotes,
     decoder: Decoder,
-    /// What is behind the text that is there cannot be read.
+    /// The decoding error that follows the buffered text, if any.
     broken: Option<SqlError>,
     text: String,
-    /// The line at hand, and where the next one begins.
+    /// The start and end offsets of the current line's content, and the start of the next line.
     start: usize,
     content: usize,
     next: usize,
-    /// How far the next one was looked at, and what was found.
+    /// The scan position in the next line, and the scanner's state there.
     at: usize,
     in_quotes: bool,
     escaped: bool,
@@ -46,13 +46,13 @@ pub(in crate::session) struct Lines {
     ended: bool,
 }
 
-/// What stands at a place.
+/// The result of scanning for a line end.
 enum Stop {
-    /// The line ends: where its content does, and where the next begins.
+    /// A line end, with the end of the line's content and the start of the next line.
     Line(usize, usize),
-    /// The end-of-data mark: the content before it.
+    /// The end-of-data marker, with the end of the content before it.
     Mark(usize),
-    /// More data is needed to tell.
+    /// More data is needed.
     More,
 }
 
@@ -76,7 +76,7 @@ impl Lines {
         }
     }
 
-    /// Takes data; the line at hand goes.
+    /// Appends input data and discards the current line.
     pub(in crate::session) fn push(&mut self, data: &[u8]) {
         if self.ended || self.broken.is_some() {
             return;
@@ -87,33 +87,33 @@ impl Lines {
         self.broken = self.decoder.decode(data, &mut self.text).err();
     }
 
-    /// No more data comes.
+    /// Marks the end of the input.
     pub(in crate::session) fn finish(&mut self) {
         if !self.ended && self.broken.is_none() {
             self.broken = self.decoder.finish(&mut self.text).err();
         }
     }
 
-    /// The number of the line that is being read, or was read last, from 1. Breaks inside quotes count.
+    /// Returns the 1-based number of the current line. Line breaks inside quotes count.
     pub(in crate::session) fn number(&self) -> u64 {
         self.number
     }
 
-    /// The line at hand, without its end; empty while the next one is being read.
+    /// Returns the current line without its line end. It is empty while the next line is incomplete.
     pub(in crate::session) fn line(&self) -> &str {
         &self.text[self.start..self.content]
     }
 
-    /// Whether a line is at hand.
+    /// Whether a complete line is available.
     pub(in crate::session) fn has_line(&self) -> bool {
         !self.begun && self.number > 0
     }
 
-    /// Goes on to the next line; false when it is not there as a whole, or there is none. `last`: no more data will come, so an
-    /// unfinished line is a whole one.
+    /// Advances to the next line. Returns false if there is no complete line. If `last` is set, no more data follows, so an
+    /// unterminated line counts as complete.
     ///
     /// # Errors
-    /// 22P04 for line ends of several kinds, 22021 for what is no text, 54000 for a line that is too long.
+    /// 22P04 for mixed line ends, 22021 for invalid characters, 54000 for a line that is too long.
     pub(in crate::session) fn advance(&mut self, last: bool) -> SqlResult<bool> {
         if self.ended || (last && self.next == self.text.len() && self.broken.is_none() && !self.begun) {
             return Ok(false);
@@ -164,7 +164,7 @@ impl Lines {
             match bytes.get(self.at + 1) {
                 None => return Ok(Stop::More),
                 Some(b'.') => return self.mark(last),
-                // Whatever is behind a backslash belongs to the line.
+                // The character after a backslash is always part of the line.
                 Some(_) => self.at += 2,
             }
         }
@@ -173,7 +173,7 @@ impl Lines {
     fn end_of_csv(&mut self, quote: u8, escape: u8, last: bool) -> SqlResult<Stop> {
         if self.at == self.start && self.text.as_bytes().get(self.at) == Some(&b'\\') {
             match self.mark(last)? {
-                // Data like any other.
+                // The backslash is ordinary data, not an end-of-data marker.
                 Stop::Line(..) => {}
                 stop => return Ok(stop),
             }
@@ -194,7 +194,7 @@ impl Lines {
                 self.at += 1;
                 continue;
             }
-            // As PostgreSQL counts: CR counts until a line end has shown that lines end otherwise.
+            // Like PostgreSQL, count CR as a line break unless lines are known to end in LF.
             let line_break = if self.line_end == LineEnd::Lf { b'\n' } else { b'\r' };
             let found = match escape == quote {
                 true => memchr2(quote, line_break, rest),
@@ -214,7 +214,7 @@ impl Lines {
         }
     }
 
-    /// At a CR or LF outside of quotes.
+    /// Handles a CR or LF outside quotes.
     fn line_end(&mut self, last: bool) -> SqlResult<Stop> {
         let bytes = self.text.as_bytes();
         let (at, is_csv) = (self.at, self.quotes.is_some());
@@ -240,7 +240,7 @@ impl Lines {
         }
     }
 
-    /// At a backslash that may begin the end-of-data mark `\.`. In CSV [`Stop::Line`] stands for what is none.
+    /// Handles a backslash that may start the end-of-data marker `\.`. In CSV, [`Stop::Line`] means that it is not a marker.
     fn mark(&mut self, last: bool) -> SqlResult<Stop> {
         let bytes = &self.text.as_bytes()[self.at..];
         let is_csv = self.quotes.is_some();
@@ -288,5 +288,5 @@ fn unexpected(is_csv: bool, what: &str, escape: &str) -> SqlError {
 fn too_long() -> SqlError {
     let message = format!("a row of COPY data is longer than {ROW_BYTES_MAX} bytes");
     SqlError::new(sqlstate::PROGRAM_LIMIT, message)
-        .hint("In CSV, a quote that is not closed makes all lines behind it one field.")
+        .hint("In CSV, a quote that is not closed makes all following lines part of one field.")
 }

@@ -1,13 +1,14 @@
-//! COPY data: rows of fields out of a stream cut anywhere, and rows of fields into lines. No tables here.
+//! Parses and writes COPY's data formats, independently of tables.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `encoding` | bytes to text and back |
-//! | `lines` | text cut into lines |
-//! | `text`, `csv` | lines taken apart, fields written |
+//! | `encoding` | converts character encodings |
+//! | `lines` | splits text into lines |
+//! | `text`, `csv` | split lines into fields and write fields |
 //! | `binary` | the binary format |
 //!
-//! What must hold: how the stream is cut into CopyData messages changes nothing; memory is bounded by the longest row.
+//! Invariants: the result does not depend on how the stream is split into CopyData messages, and memory use is bounded by the
+//! longest row.
 
 mod binary;
 mod csv;
@@ -21,21 +22,21 @@ use sextant_values::SqlResult;
 pub(super) use binary::{Binary, write_header, write_trailer};
 pub(super) use lines::Lines;
 
-/// How rows are written.
+/// The line format of COPY data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Layout {
-    /// Backslash escapes.
+    /// The text format, with backslash escapes.
     Text,
-    /// Quotes.
+    /// The CSV format, with quoted fields.
     Csv {
-        /// Around fields that need it.
+        /// The character that encloses quoted fields.
         quote: u8,
-        /// Before a quote inside one.
+        /// The character that escapes a quote inside a quoted field.
         escape: u8,
     },
 }
 
-/// COPY's options as they matter to a row.
+/// The COPY options that determine a row's format.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Format {
     layout: Layout,
@@ -43,7 +44,7 @@ pub(super) struct Format {
     null: String,
 }
 
-/// One row's fields, in memory that is used again for the next.
+/// One row's fields, in buffers that are reused for the next row.
 #[derive(Debug, Default)]
 pub(super) struct Fields {
     text: String,
@@ -55,7 +56,7 @@ impl Fields {
         self.ends.push((!null).then_some(self.text.len()));
     }
 
-    /// The fields; `None` is NULL.
+    /// Iterates over the fields. `None` is NULL.
     pub(super) fn iter(&self) -> impl ExactSizeIterator<Item = Option<&str>> {
         let mut start = 0;
         self.ends.iter().map(move |end| {
@@ -67,7 +68,7 @@ impl Fields {
 }
 
 impl Format {
-    /// The format that a statement's options ask for.
+    /// Returns the format that a statement's options specify.
     pub(super) fn of(spec: &CopySpec) -> Format {
         let layout = match spec.format {
             CopyFormat::Csv => Layout::Csv { quote: spec.quote, escape: spec.escape },
@@ -76,7 +77,7 @@ impl Format {
         Format { layout, delimiter: spec.delimiter, null: spec.null.clone() }
     }
 
-    /// What cuts data of this format into lines.
+    /// Returns a line splitter for this format.
     pub(super) fn lines(&self, spec: &CopySpec) -> Lines {
         let quotes = match self.layout {
             Layout::Text => None,
@@ -85,10 +86,10 @@ impl Format {
         Lines::new(quotes, spec.encoding.unwrap_or(CopyEncoding::Utf8))
     }
 
-    /// Takes a line apart.
+    /// Splits a line into fields.
     ///
     /// # Errors
-    /// 22P04 for what is no row, 22021 for escapes that make no text.
+    /// 22P04 for a malformed row, 22021 for escapes that produce invalid UTF-8.
     pub(super) fn split(&self, line: &str, fields: &mut Fields) -> SqlResult<()> {
         fields.text.clear();
         fields.ends.clear();
@@ -103,7 +104,7 @@ impl Format {
         }
     }
 
-    /// Writes a line of fields, each with whether it is quoted in any case.
+    /// Writes one line. Each field comes with a flag that forces quoting.
     pub(super) fn write<'f>(&self, fields: impl Iterator<Item = (Option<&'f str>, bool)>, out: &mut String) {
         for (n, (field, forced)) in fields.enumerate() {
             if n > 0 {

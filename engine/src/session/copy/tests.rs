@@ -11,10 +11,10 @@ fn csv_format() -> Format {
     Format { layout: Layout::Csv { quote: b'"', escape: b'"' }, delimiter: b',', null: String::new() }
 }
 
-/// A row, and the number of the line that it ends in.
+/// A row, with the number of the line on which it ends.
 type Row = (u64, Vec<Option<String>>);
 
-/// The rows up to an error, and that with its line.
+/// Returns the rows before the first error, and that error with its line number.
 fn read(format: &Format, pieces: &[&[u8]]) -> (Vec<Row>, Option<(u64, String)>) {
     let quotes = match format.layout {
         Layout::Text => None,
@@ -93,7 +93,7 @@ fn csv_rows_with_quotes() {
     assert_eq!(rows(&backslash, b"\"a\\\"\n\\\\\",b\n"), [row(&[Some("a\"\n\\"), Some("b")])]);
 }
 
-/// PostgreSQL's answers.
+/// The expected results are PostgreSQL's.
 #[test]
 fn lines_end_as_the_first_one_does() {
     let one = |text: &str| vec![row(&[Some("1")]), row(&[Some(text)])];
@@ -148,7 +148,7 @@ fn a_quote_that_is_never_closed_costs_no_more_than_its_length() {
         lines.push(piece.as_bytes());
         assert!(!lines.advance(false).unwrap());
     }
-    // 37 MB; looking at all of it again for each piece takes minutes.
+    // The input is 37 MB. Rescanning all of it for each piece would take minutes.
     assert!(started.elapsed().as_secs() < 10, "{:?}", started.elapsed());
 }
 
@@ -184,7 +184,7 @@ proptest! {
         let format = if csv { csv_format() } else { text_format() };
         let pieces: Vec<&[u8]> = data.chunks(cut).collect();
         let (whole, cut) = (read(&format, &[&data]), read(&format, &pieces));
-        // Of a character that is cut, less may be shown.
+        // Compare only the error's line, because the message may show fewer bytes of a split character.
         prop_assert_eq!((whole.0, whole.1.map(|error| error.0)), (cut.0, cut.1.map(|error| error.0)));
     }
 }

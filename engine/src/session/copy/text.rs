@@ -1,16 +1,16 @@
-//! COPY's text layout: fields between delimiters, backslash escapes, one row a line.
+//! COPY's text format: one row per line, with delimited fields and backslash escapes.
 
 use memchr::memchr2;
 use sextant_values::SqlResult;
 
 use super::{Fields, encoding::utf8};
 
-/// Takes a line apart.
+/// Splits a line into fields.
 pub(super) fn fields(line: &str, delimiter: u8, null: &str, out: &mut Fields) -> SqlResult<()> {
     let mut at = 0;
     loop {
         let (start, before) = (at, out.text.len());
-        // Bytes of escapes by number, which need not be characters by themselves.
+        // Holds the field as raw bytes once it has an octal or hex escape, which need not be valid UTF-8 on its own.
         let mut bytes: Option<Vec<u8>> = None;
         let is_last = loop {
             let Some(found) = memchr2(delimiter, b'\\', &line.as_bytes()[at..]) else {
@@ -25,7 +25,7 @@ pub(super) fn fields(line: &str, delimiter: u8, null: &str, out: &mut Fields) ->
             }
             at += 1;
             match escape(&line.as_bytes()[at..]) {
-                // A backslash before nothing, or before a character that is itself.
+                // The backslash is at the end of the line, or precedes a character that stands for itself.
                 Escape::Itself => {
                     let len = line[at..].chars().next().map_or(0, char::len_utf8);
                     push(&line[at..at + len], &mut bytes, out);
@@ -63,11 +63,11 @@ fn push(text: &str, bytes: &mut Option<Vec<u8>>, out: &mut Fields) {
     }
 }
 
-/// What stands behind a backslash.
+/// The meaning of the text after a backslash.
 enum Escape {
     Itself,
     Character(&'static str),
-    /// A byte by its number, of so many digits (and an x).
+    /// An octal or hex escape: the byte and the length of its digits, including any `x`.
     Byte(u8, usize),
 }
 

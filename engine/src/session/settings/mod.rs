@@ -1,15 +1,14 @@
-//! A session's settings: SET, SET LOCAL, RESET, SHOW, and what clients are told of them.
+//! A session's settings (GUCs): SET, SET LOCAL, RESET, SHOW, and ParameterStatus reports.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
 //! | `table` | every setting with its type, range and default |
-//! | `value`, `number` | checking values, and spelling them as PostgreSQL does |
-//! | `shared` | the settings as SQL functions reach them |
-//! | `routed` | what a router is told of them |
+//! | `value`, `number` | validate values and format them as PostgreSQL does |
+//! | `shared` | access to the settings from SQL functions |
+//! | `routed` | reports changed settings to a router |
 //!
-//! What must hold: a SET is undone when its transaction is rolled back, a SET LOCAL when its transaction ends; a value is checked
-//! before it is taken; an unknown name is an error (42704), never a silent no-op. Names with a dot belong to applications, which
-//! make them by setting them.
+//! Invariants: SET is undone when its transaction rolls back, and SET LOCAL when its transaction ends. Values are validated before
+//! they are stored. An unknown name is an error (42704), except that setting a name with a dot creates a custom setting.
 
 mod number;
 mod routed;
@@ -36,12 +35,12 @@ use super::codes::CANT_CHANGE_PARAMETER;
 
 type Value = Cow<'static, str>;
 
-/// Which setting.
+/// The identifier of a setting.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Key {
-    /// By its place in the table.
+    /// A built-in setting, by its index in `TABLE`.
     Known(usize),
-    /// An application's, by its name in lower case.
+    /// A custom setting, by its lowercase name.
     Custom(Box<str>),
 }
 
@@ -53,37 +52,37 @@ impl Key {
         }
     }
 
-    /// What it is when nobody has said anything.
+    /// Returns the setting's built-in default.
     fn default(&self) -> &'static str {
         self.setting().map_or("", |setting| &setting.default)
     }
 }
 
-/// What a setting goes back to when the transaction ends.
+/// The values to restore for a setting when the transaction ends.
 #[derive(Debug, Clone)]
 struct Saved {
     before: Value,
-    /// What SET (not SET LOCAL) gave it; stays after a commit.
+    /// The value from SET (not SET LOCAL), which persists after a commit.
     committed: Option<Value>,
 }
 
-/// See the module.
+/// A session's settings, with the undo state for transactions and savepoints.
 #[derive(Debug, Clone, Default)]
 pub struct Settings {
-    /// Those that have been set.
+    /// The settings that have been assigned a value.
     values: BTreeMap<Key, Value>,
-    /// What RESET goes back to, where that is not the default: what the startup packet said.
+    /// The values that RESET restores instead of the defaults, such as those from the startup packet.
     at_start: BTreeMap<Key, Value>,
     saved: BTreeMap<Key, Saved>,
-    /// Every change since the transaction began, for savepoints: the setting, and what there was of it.
+    /// The undo log for savepoints: each change in the transaction, with the setting's previous state.
     log: Vec<(Key, Value, Option<Saved>)>,
     reported: BTreeMap<usize, Value>,
-    /// A value of the table has changed since the last report; `None` before the first.
+    /// Whether a value has changed since the last report. `None` before the first report.
     changed: Option<bool>,
     generation: u64,
-    /// The modes that the settings show, unless one has changed since.
+    /// The transaction modes currently reflected in `values`. Cleared when any setting changes.
     modes: Option<TransactionModes>,
-    /// Who the roles are that the session may be, by the names that it was given.
+    /// The roles that the session is allowed to assume, by name.
     roles: BTreeMap<String, Identity>,
 }
 
@@ -91,7 +90,7 @@ fn unrecognized(name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("unrecognized configuration parameter \"{name}\""))
 }
 
-/// The setting of a name that is to be set.
+/// Resolves a setting's name to its key, and validates custom names.
 fn key(name: &str) -> SqlResult<Key> {
     if let Some(at) = table::find(name) {
         return Ok(Key::Known(at));
@@ -110,7 +109,7 @@ fn key(name: &str) -> SqlResult<Key> {
         .detail("Custom parameter names must be two or more simple identifiers separated by dots."))
 }
 
-/// Refuses what a session cannot set.
+/// Returns an error if the setting's context does not allow a session to change it now.
 fn check_context(setting: &Setting, name: &str, at_start: bool) -> SqlResult<()> {
     let why = match setting.context {
         Context::User => return Ok(()),
@@ -140,7 +139,7 @@ impl Settings {
         value::canonical(setting, name, value, self.value(key)).map(Cow::Owned)
     }
 
-    /// Whoever is set here was asked for before: [`Settings::know_role`].
+    /// Validates a value for `role` or `session_authorization`. The role must have been registered with [`Settings::know_role`].
     fn user(&self, name: &str, value: &str) -> SqlResult<Value> {
         if self.roles.contains_key(value) || name == "role" && value == "none" {
             return Ok(Cow::Owned(value.to_owned()));
@@ -149,19 +148,19 @@ impl Settings {
         Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message))
     }
 
-    /// Who the session is when `role` or `session_authorization` get this value.
+    /// Registers the identity that applies when `role` or `session_authorization` is set to `name`.
     pub fn know_role(&mut self, name: &str, identity: Identity) {
         self.roles.insert(name.to_owned(), identity);
     }
 
-    /// Whose session it is, and whose rights count.
+    /// Returns the identities of the session user and the current user.
     #[must_use]
     pub fn identities(&self) -> Option<(Identity, Identity)> {
         let session = *self.roles.get(self.get("session_authorization"))?;
         Some((session, *self.roles.get(self.user_name())?))
     }
 
-    /// The name of the role whose rights count.
+    /// Returns the name of the current user, whose privileges apply.
     #[must_use]
     pub fn user_name(&self) -> &str {
         match self.get("role") {
@@ -170,7 +169,7 @@ impl Settings {
         }
     }
 
-    /// What follows from a change of who the session is. A new owner of the session has no other role.
+    /// Updates `is_superuser` after a change of user. Changing `session_authorization` also resets `role`.
     fn follow_identity(&mut self, changed: &Key, local: bool) {
         let follows = |name: &str| table::find(name).map(Key::Known);
         let Some(setting) = changed.setting() else { return };
@@ -190,10 +189,10 @@ impl Settings {
         }
     }
 
-    /// A setting's name as the table spells it, if it could be set so.
+    /// Checks that the setting could be set to `value`, and returns its canonical name.
     ///
     /// # Errors
-    /// Those of [`Settings::set`].
+    /// The same as for [`Settings::set`].
     pub fn check(&self, name: &str, value: Option<&str>) -> SqlResult<String> {
         let key = key(name)?;
         let Some(setting) = key.setting() else { return Ok(name.to_owned()) };
@@ -204,7 +203,7 @@ impl Settings {
         Ok(setting.name.to_owned())
     }
 
-    /// Takes a value of the startup packet: it becomes what RESET goes back to.
+    /// Applies a value from the startup packet. It also becomes the value that RESET restores.
     ///
     /// # Errors
     /// 42704, 42602, 22023, 55P02.
@@ -220,7 +219,8 @@ impl Settings {
         Ok(())
     }
 
-    /// Says what a setting is in this session, as `session_authorization`, whatever clients may do with it.
+    /// Sets the current and reset value of a built-in setting, such as `session_authorization`, without checking whether a client
+    /// may change it.
     pub fn fix(&mut self, name: &str, value: &str) {
         if let Some(at) = table::find(name) {
             let value: Value = Cow::Owned(value.to_owned());
@@ -229,14 +229,14 @@ impl Settings {
         }
     }
 
-    /// Gives a setting of the table a value that stays however the transaction ends. RESET takes it back.
+    /// Sets a built-in setting non-transactionally, so that the value survives a rollback. RESET still resets it.
     pub fn keep(&mut self, name: &str, value: &str) {
         if let Some(at) = table::find(name) {
             self.put(&Key::Known(at), Cow::Owned(value.to_owned()));
         }
     }
 
-    /// Says what the modes of the transaction are. That counts as no change: nothing is made from them.
+    /// Stores the transaction modes in their settings. This does not advance the generation, because nothing is derived from them.
     pub fn show_modes(&mut self, modes: TransactionModes) {
         if self.modes.replace(modes) != Some(modes) {
             let known = |(name, value)| Some((Key::Known(table::find(name)?), Cow::Borrowed(value)));
@@ -244,7 +244,7 @@ impl Settings {
         }
     }
 
-    /// SET name TO value; `local`: until the transaction ends. `None` is DEFAULT.
+    /// Executes SET, or SET LOCAL if `local` is true. A value of `None` means DEFAULT.
     ///
     /// # Errors
     /// 42704, 42602, 22023, 55P02.
@@ -270,7 +270,7 @@ impl Settings {
         self.put(key, value);
     }
 
-    /// RESET ALL, or DISCARD ALL.
+    /// Resets all settings, for RESET ALL and DISCARD ALL.
     pub fn reset_all(&mut self) {
         let kept = |key: &Key| key.setting().is_some_and(|setting| !setting.reset_by_all);
         let set: Vec<Key> = self.values.keys().filter(|key| !kept(key)).cloned().collect();
@@ -282,7 +282,7 @@ impl Settings {
         }
     }
 
-    /// The transaction ends: keeps what SET gave, takes back the rest.
+    /// Ends the transaction: keeps the values from SET if it committed, and restores all others.
     pub fn end_transaction(&mut self, committed: bool) {
         self.log.clear();
         for (key, saved) in std::mem::take(&mut self.saved) {
@@ -294,13 +294,13 @@ impl Settings {
         }
     }
 
-    /// Where a savepoint is set now.
+    /// Returns the current position in the undo log, for a savepoint.
     #[must_use]
     pub fn mark(&self) -> usize {
         self.log.len()
     }
 
-    /// Takes back what was set since [`Settings::mark`] gave `mark`.
+    /// Undoes the changes made since [`Settings::mark`] returned `mark`.
     pub fn rollback_to(&mut self, mark: usize) {
         while self.log.len() > mark
             && let Some((key, value, saved)) = self.log.pop()
@@ -326,16 +326,16 @@ impl Settings {
         }
     }
 
-    /// Grows with every change, so that what is made from the settings is made anew only then.
+    /// Returns a counter that increases with every change, so that derived values are recomputed only when needed.
     #[must_use]
     pub fn generation(&self) -> u64 {
         self.generation
     }
 
-    /// SHOW name: its value.
+    /// Returns a setting's value for SHOW.
     ///
     /// # Errors
-    /// 42704.
+    /// 42704 if the setting does not exist.
     pub fn show(&self, name: &str) -> SqlResult<&str> {
         let key = key(name).map_err(|_| unrecognized(name))?;
         match (&key, self.values.get(&key)) {
@@ -345,13 +345,13 @@ impl Settings {
         }
     }
 
-    /// The value of a setting that is known to be in the table; empty if it is not.
+    /// Returns the value of a built-in setting, or an empty string for any other name.
     #[must_use]
     pub fn get(&self, name: &str) -> &str {
         table::find(name).map_or("", |at| self.value(&Key::Known(at)))
     }
 
-    /// SHOW ALL and pg_settings: every setting that is listed, as it is now.
+    /// Returns all listed settings with their current values, for SHOW ALL and pg_settings.
     pub fn all(&self) -> impl Iterator<Item = SettingInfo> {
         let listed = TABLE.iter().enumerate().filter(|(_, setting)| setting.listed);
         listed.map(|(at, setting)| {
@@ -365,32 +365,32 @@ impl Settings {
         (number > 0.0).then_some(number as u64)
     }
 
-    /// A setting in milliseconds; `None` when it is off.
+    /// Returns a setting in milliseconds as a duration, or `None` if it is disabled.
     #[must_use]
     pub fn timeout(&self, name: &str) -> Option<Duration> {
         self.number(name, Unit::Millis).map(Duration::from_millis)
     }
 
-    /// A setting in seconds; `None` when the system decides.
+    /// Returns a setting in seconds as a duration, or `None` for the system default.
     #[must_use]
     pub fn seconds(&self, name: &str) -> Option<Duration> {
         self.number(name, Unit::Seconds).map(Duration::from_secs)
     }
 
-    /// A setting that is a count; `None` when the system decides.
+    /// Returns a setting that is a count, or `None` for the system default.
     #[must_use]
     pub fn count(&self, name: &str) -> Option<u32> {
         self.number(name, Unit::None).and_then(|count| u32::try_from(count).ok())
     }
 
-    /// A setting from which duration on something is done; `None` when it is off.
+    /// Returns a duration threshold such as `log_min_duration_statement`, or `None` if it is disabled (negative).
     #[must_use]
     pub fn threshold(&self, name: &str) -> Option<Duration> {
         let ms = number::read(self.get(name), Unit::Millis, true).ok()?;
         (ms >= 0.0).then(|| Duration::from_millis(ms as u64))
     }
 
-    /// How values are written and read.
+    /// Returns the settings that control input and output formats.
     #[must_use]
     pub fn styles(&self) -> Styles {
         let date_style = self.get("DateStyle");
@@ -424,12 +424,12 @@ impl Settings {
         }
     }
 
-    /// The schemas that `search_path` names.
+    /// Returns the schemas in `search_path`.
     pub fn search_path(&self) -> Vec<String> {
         sextant_sql::search_path(self.get("search_path"), self.user_name())
     }
 
-    /// Hands `report` every reported setting that is not what it was last reported as.
+    /// Calls `report` for each ParameterStatus setting that has changed since it was last reported.
     pub fn report(&mut self, mut report: impl FnMut(&'static str, &str)) {
         if self.changed.replace(false) == Some(false) {
             return;
@@ -445,12 +445,12 @@ impl Settings {
     }
 }
 
-/// The name as the table spells it; as it came when it is not there.
+/// Returns the canonical spelling of a setting's name, or `name` itself if it is not built in.
 pub(super) fn spelled(name: &str) -> &str {
     table::find(name).map_or(name, |at| TABLE[at].name)
 }
 
-/// A setting as pg_settings tells it.
+/// Builds the pg_settings row for a setting.
 fn info(setting: &'static Setting, value: &str, reset: &str) -> SettingInfo {
     let (kind, unit, min, max) = match &setting.kind {
         Kind::Bool => ("bool", Unit::None, None, None),

@@ -1,8 +1,8 @@
-//! Numbers with units, read and spelled as PostgreSQL does: `1min`, `1500ms`, `0.5MB` is `512kB`.
+//! Parses and formats numbers with units as PostgreSQL does: `1min`, `1500ms`, and `0.5MB` as `512kB`.
 
 use super::table::Unit;
 
-/// Units of a kind from the largest down, each with how many of the base unit it is.
+/// A list of unit names from largest to smallest, each with its size in the base unit.
 type Units = &'static [(&'static str, f64)];
 
 const K: f64 = 1024.0;
@@ -40,7 +40,7 @@ impl Unit {
         }
     }
 
-    /// The base unit's name, for messages.
+    /// Returns the base unit's name, for messages.
     pub(super) fn name(self) -> &'static str {
         match self {
             Unit::None => "",
@@ -54,7 +54,7 @@ impl Unit {
         }
     }
 
-    /// What may stand behind a number.
+    /// Returns the error hint that lists the valid units.
     pub(super) fn hint(self) -> &'static str {
         match self {
             Unit::Millis | Unit::Seconds | Unit::Minutes => {
@@ -65,14 +65,14 @@ impl Unit {
     }
 }
 
-/// Why a text is no number of a setting.
+/// The part of a numeric setting that failed to parse.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Unread {
     Number,
     Unit,
 }
 
-/// Reads a number in the base unit.
+/// Parses a number with an optional unit and converts it to the base unit.
 pub(super) fn read(text: &str, unit: Unit, whole: bool) -> Result<f64, Unread> {
     let text = text.trim();
     let (number, rest) = split(text, whole).ok_or(Unread::Number)?;
@@ -90,7 +90,7 @@ pub(super) fn read(text: &str, unit: Unit, whole: bool) -> Result<f64, Unread> {
     Ok(units.get(at + 1).map_or(total, |(_, smaller)| (total / smaller).round_ties_even() * smaller))
 }
 
-/// The number in front of a text, as C reads it: whole ones in base 16 or 8, too.
+/// Splits off the leading number, parsed as in C. Integers may also be hexadecimal or octal.
 fn split(text: &str, whole: bool) -> Option<(f64, &str)> {
     let (sign, digits) = match text.strip_prefix('-') {
         Some(digits) => (-1.0, digits),
@@ -119,7 +119,7 @@ fn split(text: &str, whole: bool) -> Option<(f64, &str)> {
     Some((sign * digits[..end].parse::<f64>().ok()?, &digits[end..]))
 }
 
-/// The number in the largest unit that leaves no fraction.
+/// Formats a number in the largest unit that leaves no fraction.
 pub(super) fn spell(number: f64, unit: Unit) -> String {
     if number <= 0.0 {
         return plain(number);
@@ -136,7 +136,7 @@ pub(super) fn spell(number: f64, unit: Unit) -> String {
     format!("{}{}", plain(spelled.0), spelled.1)
 }
 
-/// A number with six digits that count, as C's `%g` writes it; whole ones in full.
+/// Formats a number with six significant digits, like C's `%g`. Integers are written in full.
 pub(super) fn plain(number: f64) -> String {
     if number.fract() == 0.0 && number.abs() < 1e15 {
         return format!("{number:.0}");
@@ -164,7 +164,7 @@ mod tests {
         }
     }
 
-    /// PostgreSQL's answers.
+    /// The expected results are PostgreSQL's.
     #[test]
     fn numbers_are_spelled_with_their_largest_unit() {
         for (text, spelled) in [

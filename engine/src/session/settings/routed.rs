@@ -1,10 +1,10 @@
-//! What a router is told of the settings: every change, so that it can make the session anew at another engine.
+//! Reports every changed setting to a router, so that it can recreate the session on another engine.
 
 use std::collections::BTreeMap;
 
 use super::{Key, Settings, Value};
 
-/// What it knows.
+/// The setting values last reported to the router.
 #[derive(Debug, Default)]
 pub(in crate::session) struct Told {
     values: BTreeMap<Key, Value>,
@@ -12,8 +12,8 @@ pub(in crate::session) struct Told {
 }
 
 impl Told {
-    /// Hands `report` the settings that have changed since the last call, at first those that are no default; but for those that every
-    /// client is told of, and those that belong to a transaction.
+    /// Calls `report` for each setting that changed since the last call, or at first for each non-default one. Skips the settings
+    /// that are reported to every client and those that belong to a transaction.
     pub(in crate::session) fn report(&mut self, settings: &Settings, mut report: impl FnMut(&str, &str)) {
         if self.generation.replace(settings.generation) == Some(settings.generation) {
             return;

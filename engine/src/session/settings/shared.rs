@@ -1,4 +1,4 @@
-//! The settings as SQL functions reach them, while a statement of their session runs.
+//! Gives SQL functions access to the session's settings while a statement runs.
 
 use parking_lot::{Mutex, MutexGuard};
 use sextant_sql::{Identity, SessionSettings, SettingInfo};
@@ -12,7 +12,7 @@ use crate::session::travel::AS_OF;
 pub(in crate::session) struct SharedSettings(Mutex<Settings>);
 
 impl SharedSettings {
-    /// To read or change several; not to be held while a statement runs.
+    /// Locks the settings. The lock must not be held while a statement runs.
     pub(in crate::session) fn lock(&self) -> MutexGuard<'_, Settings> {
         self.0.lock()
     }
@@ -25,11 +25,11 @@ impl SessionSettings for SharedSettings {
 
     fn set(&self, name: &str, value: Option<&str>, local: bool) -> SqlResult<String> {
         if name.eq_ignore_ascii_case(AS_OF) {
-            // The session cannot move while a statement of it runs.
+            // The session cannot switch to another point in time while a statement is running.
             return Err(SqlError::unsupported(format!("set_config of {name}")).hint("Use SET."));
         }
         let mut settings = self.lock();
-        // A mode ends with its transaction.
+        // Transaction modes are always local to the transaction.
         settings.set(name, value, local || super::spelled(name).starts_with("transaction_"))?;
         settings.show(name).map(str::to_owned)
     }

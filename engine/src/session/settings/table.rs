@@ -1,15 +1,15 @@
-//! Every setting of PostgreSQL 15 with its type, range and default, as `settings.tsv` tells them: drivers and scripts ask for them by
-//! name and parse the answers. A column that is empty there says nothing.
+//! Every setting of PostgreSQL 15 with its type, range and default, loaded from `settings.tsv`. Drivers and scripts query them by
+//! name and parse the values. An empty column in that file means "not specified".
 
 use std::cmp::Ordering;
 use std::sync::LazyLock;
 
 use super::number;
 
-/// What the server says it is. Drivers read the number in front; people read the rest.
+/// The value of `server_version`. Drivers parse the leading number; the rest is for people.
 pub const SERVER_VERSION: &str = concat!("15.0 (Sextant ", env!("CARGO_PKG_VERSION"), ")");
 
-/// Settings that clients are told of at the start and whenever they change (ParameterStatus).
+/// The settings reported to clients with ParameterStatus, at startup and on every change.
 const REPORTED: [&str; 13] = [
     "application_name",
     "client_encoding",
@@ -40,7 +40,7 @@ const KEPT: [&str; 7] = [
     "transaction_read_only",
 ];
 
-/// In what a number is counted.
+/// The base unit of a numeric setting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Unit {
     None,
@@ -54,7 +54,7 @@ pub(super) enum Unit {
     Minutes,
 }
 
-/// The values that a setting takes.
+/// The type and allowed values of a setting.
 #[derive(Debug, Clone)]
 pub(super) enum Kind {
     Bool,
@@ -68,7 +68,7 @@ pub(super) enum Kind {
         max: f64,
         unit: Unit,
     },
-    /// One of these words, in any case.
+    /// An enum setting with these case-insensitive values.
     Word(Vec<&'static str>),
     Text,
 }
@@ -76,24 +76,24 @@ pub(super) enum Kind {
 /// When a setting can be changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Context {
-    /// Never: it tells what is.
+    /// Never: the setting is read-only.
     Internal,
-    /// Not while the server runs.
+    /// Only at server start.
     Postmaster,
-    /// In the server's configuration.
+    /// Only in the server's configuration.
     Sighup,
-    /// When a client connects.
+    /// Only when a client connects.
     Backend,
     /// At any time.
     User,
 }
 
-/// One row of the table.
+/// The definition of one built-in setting.
 #[derive(Debug)]
 pub(super) struct Setting {
     pub(super) name: &'static str,
     pub(super) kind: Kind,
-    /// As SHOW spells it.
+    /// The default value, formatted as SHOW prints it.
     pub(super) default: String,
     pub(super) context: Context,
     pub(super) category: &'static str,
@@ -103,7 +103,7 @@ pub(super) struct Setting {
     pub(super) reset_by_all: bool,
 }
 
-/// The settings, sorted by name without regard to case, which is how they are found.
+/// The built-in settings, sorted case-insensitively by name for binary search.
 pub(super) static TABLE: LazyLock<Vec<Setting>> =
     LazyLock::new(|| include_str!("settings.tsv").lines().skip(1).map(setting).collect());
 
@@ -160,12 +160,12 @@ fn setting(line: &'static str) -> Setting {
     }
 }
 
-/// A number as SHOW spells it. Those of sockets have no unit there.
+/// Formats a number as SHOW prints it. The `tcp_` settings are printed without a unit.
 pub(super) fn shown(name: &str, number: f64, unit: Unit) -> String {
     if name.starts_with("tcp_") { number::plain(number) } else { number::spell(number, unit) }
 }
 
-/// Where `name` is in [`TABLE`].
+/// Returns the index of `name` in [`TABLE`].
 pub(super) fn find(name: &str) -> Option<usize> {
     TABLE.binary_search_by(|row| compare(row.name, name)).ok()
 }
@@ -191,7 +191,7 @@ mod tests {
     #[test]
     fn every_default_is_a_value_that_its_setting_takes() {
         for row in TABLE.iter() {
-            // A limit is no default; what tells what is need not be in range.
+            // Read-only settings report facts, which need not be within the declared range.
             if row.context == Context::Internal {
                 continue;
             }

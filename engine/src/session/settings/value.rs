@@ -1,4 +1,4 @@
-//! Checking a value and spelling it as PostgreSQL does.
+//! Validates setting values and converts them to PostgreSQL's canonical form.
 
 use sextant_sql::CopyEncoding;
 use sextant_values::{SqlError, SqlResult, TimeZone, sqlstate};
@@ -13,7 +13,7 @@ fn invalid(name: &str, value: &str) -> SqlError {
     )
 }
 
-/// The canonical form of `value` for a setting that is `now`; `name` is the setting's as the client wrote it.
+/// Returns the canonical form of `value`. `now` is the setting's current value, and `name` is its name as the client wrote it.
 pub(super) fn canonical(setting: &Setting, name: &str, value: &str, now: &str) -> SqlResult<String> {
     match &setting.kind {
         Kind::Bool => match boolean(value) {
@@ -129,7 +129,7 @@ fn text(setting: &Setting, value: &str, now: &str) -> SqlResult<String> {
     }
 }
 
-/// A form and an order of dates, each named once; what is not named stays as it is.
+/// Parses a DateStyle value: an output format and a field order. A part that is not given keeps its current value.
 fn date_style(value: &str, now: &str) -> SqlResult<String> {
     let wrong = |detail: String| Err(invalid("DateStyle", value).detail(detail));
     let (mut form, mut order) = (None, None);

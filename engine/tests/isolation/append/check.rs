@@ -1,21 +1,21 @@
-//! Which anomalies a level forbids, and the self-test that each planted one is found.
+//! Finds the anomalies that an isolation level forbids, with self-tests that plant each anomaly.
 //!
-//! Under READ COMMITTED whoever reads or overwrites comes behind the commit of what it reads or overwrites, and so does
-//! whoever begins after it was answered: a cycle of such edges (G0, G1c) cannot be. Under REPEATABLE READ, which is snapshot
-//! isolation, these edges lead from a commit to a snapshot at or above it, and a missed write (rw) from a snapshot to a
-//! commit above it: a cycle needs two missed writes in a row. SERIALIZABLE has no cycles.
+//! Under READ COMMITTED, a transaction comes after the commit of any data that it reads or overwrites, and after any transaction
+//! acknowledged before it began, so these edges cannot form a cycle (G0, G1c). Under REPEATABLE READ, which is snapshot isolation,
+//! these edges lead from a commit to a snapshot at or above it, and an anti-dependency (rw) leads from a snapshot to a commit
+//! above it, so a cycle needs two consecutive rw edges. SERIALIZABLE allows no cycles.
 
 use super::graph::{Graph, Kind};
 use super::history::{Anomaly, Level, Txn};
 use super::lists::Lists;
 
-/// What `level` forbids and the history shows.
+/// Returns the anomalies in the history that `level` forbids.
 pub(super) fn check(txns: &[Txn], level: Level) -> Vec<Anomaly> {
     let mut anomalies = Vec::new();
     let lists = Lists::of(txns, &mut anomalies);
     lists.check_reads(txns, level, &mut anomalies);
     let graph = Graph::of(txns, &lists);
-    // The worst first.
+    // Look for the most severe kind of cycle first.
     let cycle = graph
         .cycle(|_, next| next != Kind::Rw)
         .or_else(|| above(level, Level::ReadCommitted).then(|| graph.cycle(apart))?)
@@ -30,7 +30,7 @@ fn above(level: Level, other: Level) -> bool {
     level as u8 > other as u8
 }
 
-/// No two missed writes in a row.
+/// Whether two consecutive edges are not both anti-dependencies.
 fn apart(before: Kind, next: Kind) -> bool {
     !(before == Kind::Rw && next == Kind::Rw)
 }
@@ -71,7 +71,7 @@ mod self_test {
         Op::Read(key, list.to_vec())
     }
 
-    /// All at the same time.
+    /// Builds transactions that all overlap in time.
     fn together(txns: &[(&[Op], End)]) -> Vec<Txn> {
         let txn =
             |(ops, end): &(&[Op], End)| Txn { ops: ops.to_vec(), end: *end, invoked: 0, completed: 100 };
@@ -86,7 +86,7 @@ mod self_test {
         check(txns, level).into_iter().map(|anomaly| anomaly.name).collect()
     }
 
-    /// The anomaly is found at the levels that forbid it, and only there.
+    /// Checks that the anomaly is reported at exactly the levels that forbid it.
     fn planted(txns: &[Txn], name: &'static str, levels: &[Level]) {
         for level in [RC, RR, SER] {
             let wanted: &[&str] = if levels.contains(&level) { &[name] } else { &[] };

@@ -1,24 +1,24 @@
-//! Who must come before whom. Nodes are transactions and, behind them, moments in time: a transaction that had ended leads to
-//! the moment of its end, moments lead to later ones, and a moment to every transaction begun after it. So real time
-//! costs one edge a transaction.
+//! The dependency graph of a history. Its nodes are the transactions, followed by points in time. A finished transaction has an
+//! edge to its end time, each time to the next, and a time to every transaction that began after it. Real-time order therefore
+//! needs only a constant number of edges per transaction.
 
 use super::history::{End, Txn};
 use super::lists::{Lists, counts, outside_reads};
 
-/// Why one comes before another.
+/// The kind of dependency from one transaction to another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// It appended next to the same list.
+    /// The second transaction made the next append to the same list.
     Ww,
-    /// It read what the first one wrote.
+    /// The second transaction read what the first wrote.
     Wr,
-    /// The first one did not see what it wrote.
+    /// The first transaction did not see what the second wrote (an anti-dependency).
     Rw,
-    /// It began after the first one had ended.
+    /// The second transaction began after the first had ended.
     Time,
 }
 
-/// See the module.
+/// The dependency graph, as adjacency lists.
 pub(super) struct Graph {
     pub(super) edges: Vec<Vec<(usize, Kind)>>,
 }
@@ -45,7 +45,7 @@ impl Graph {
                 let all = lists.order.get(&key).map_or(&[][..], Vec::as_slice);
                 let by = |value: &u64| lists.writers.get(&(key, *value)).copied();
                 graph.add(list.last().and_then(by), Some(n), Kind::Wr);
-                // The next append that is not its own.
+                // Find the next append by another transaction.
                 let next = all.get(list.len()..).unwrap_or(&[]).iter().filter_map(by).find(|by| *by != n);
                 graph.add(Some(n), next, Kind::Rw);
             }
@@ -66,7 +66,7 @@ impl Graph {
     fn add_time(&mut self, txns: &[Txn], seen: &[bool]) {
         let mut ends: Vec<(u64, usize)> = Vec::new();
         for (n, txn) in txns.iter().enumerate() {
-            // What is not known to have ended did not end before anything.
+            // Only a transaction known to have committed has a real-time edge.
             if txn.end == End::Committed {
                 ends.push((txn.completed, n));
             }
@@ -88,8 +88,8 @@ impl Graph {
         }
     }
 
-    /// A cycle whose edges `follow` allows one after the other (its argument: the kind before, the kind next), as the
-    /// nodes and why each leads to the next; `None` when there is none.
+    /// Finds a cycle in which `follow(previous, next)` allows each pair of consecutive edge kinds. Returns its nodes, each with
+    /// the kind of its outgoing edge.
     pub(super) fn cycle(&self, follow: impl Fn(Kind, Kind) -> bool) -> Option<Vec<(usize, Kind)>> {
         // A state is a node and the kind of edge by which it was reached.
         let state = |node: usize, kind: Kind| node * 4 + kind as usize;
@@ -125,7 +125,7 @@ impl Graph {
                     }
                     Mark::Open => {
                         let from = path.iter().position(|(state, _)| *state == to)?;
-                        // The kind of a state says how it was reached, so each node's way on is in the state behind it.
+                        // A state records its incoming edge, so each node's outgoing edge is in the following state.
                         let states: Vec<usize> = path[from..].iter().map(|(state, _)| *state).collect();
                         let ways = states[1..].iter().chain([&to]).map(|state| kind_of(*state));
                         return Some(states.iter().map(|state| state / 4).zip(ways).collect());

@@ -1,8 +1,8 @@
-//! What clients did and were told.
+//! The types of a history: the clients' operations and the results that they saw.
 
-/// A list that is appended to.
+/// The identifier of a list.
 pub(super) type Key = u32;
-/// What is appended: never twice in a history.
+/// An appended value, unique within a history.
 pub(super) type Value = u64;
 
 /// A step of a transaction.
@@ -17,21 +17,20 @@ pub(super) enum Op {
 pub(super) enum End {
     Committed,
     Aborted,
-    /// The connection was lost at its commit.
+    /// The connection was lost during the commit.
     Unknown,
 }
 
-/// A transaction.
 #[derive(Debug, Clone)]
 pub(super) struct Txn {
     pub(super) ops: Vec<Op>,
     pub(super) end: End,
-    /// When it was begun and when its end was known, on one clock.
+    /// When the transaction began and when its outcome was known, on a shared clock.
     pub(super) invoked: u64,
     pub(super) completed: u64,
 }
 
-/// Levels that a history can be held against.
+/// The isolation levels that a history can be checked against.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Level {
     ReadCommitted,
@@ -39,7 +38,7 @@ pub(super) enum Level {
     Serializable,
 }
 
-/// Something that a level forbids.
+/// A violation of an isolation level.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Anomaly {
     pub(super) name: &'static str,

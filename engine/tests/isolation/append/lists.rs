@@ -1,5 +1,5 @@
-//! The order of each list's appends, from the longest read of it; and what needs no cycle to be wrong: reads that are no
-//! prefixes of one order, of what was rolled back, of what was not its writer's last, or against a transaction's own steps.
+//! Derives each list's append order from its longest read, and finds the anomalies that need no cycle: incompatible orders,
+//! aborted reads, intermediate reads, and reads that contradict a transaction's own operations.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -8,14 +8,14 @@ use super::history::{Anomaly, End, Key, Level, Op, Txn, Value};
 /// Which transaction appended a value.
 pub(super) type Writers = HashMap<(Key, Value), usize>;
 
-/// See the module.
+/// The writer of each value and the append order of each list.
 pub(super) struct Lists {
     pub(super) writers: Writers,
-    /// The appends of each list in order, as far as they were seen.
+    /// The observed appends of each list, in order.
     pub(super) order: BTreeMap<Key, Vec<Value>>,
 }
 
-/// Reads of a transaction's `ops` that show other transactions' work: key, and the list without its own appends.
+/// Returns the reads in `ops` that show other transactions' writes: the key, and the list without the transaction's own appends.
 pub(super) fn outside_reads(ops: &[Op]) -> impl Iterator<Item = (Key, &[Value])> {
     ops.iter().enumerate().filter_map(move |(n, op)| {
         let Op::Read(key, list) = op else { return None };
@@ -24,7 +24,7 @@ pub(super) fn outside_reads(ops: &[Op]) -> impl Iterator<Item = (Key, &[Value])>
     })
 }
 
-/// True for a transaction whose work counts: it committed, or somebody saw what it wrote.
+/// Whether a transaction took effect: it committed, or its outcome is unknown but its writes were observed.
 pub(super) fn counts(txns: &[Txn], seen: &[bool], n: usize) -> bool {
     txns[n].end == End::Committed || (txns[n].end == End::Unknown && seen[n])
 }
@@ -105,7 +105,7 @@ impl Lists {
     }
 }
 
-/// What a transaction read against what it read and wrote before.
+/// Checks a transaction's reads against its own earlier reads and writes.
 fn check_internal(n: usize, txn: &Txn, level: Level, anomalies: &mut Vec<Anomaly>) {
     let mut known: BTreeMap<Key, Vec<Value>> = BTreeMap::new();
     let mut own: BTreeMap<Key, Vec<Value>> = BTreeMap::new();

@@ -1,14 +1,14 @@
-//! Histories of transactions that append to lists and read them, and what they say about isolation, after Elle (Kingsbury
-//! and Alvaro, VLDB 2020). A list tells the order of its own writes, so the dependencies between transactions need not be
-//! guessed, and an anomaly that is reported happened.
+//! Checks isolation with histories of transactions that append to lists and read them, following Elle (Kingsbury and Alvaro, VLDB
+//! 2020). A list records the order of its own writes, so dependencies between transactions are exact and every reported anomaly is
+//! real.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `history` | what clients did and were told |
-//! | `lists` | the order of each list's appends; what no order can explain |
-//! | `graph` | who must come before whom; cycles |
-//! | `check` | which of these a level forbids |
-//! | `run` | histories of a real engine |
+//! | `history` | the clients' operations and results |
+//! | `lists` | the append order of each list; anomalies that no order explains |
+//! | `graph` | the dependency graph and its cycles |
+//! | `check` | the anomalies that each level forbids |
+//! | `run` | generates histories on a real engine |
 
 mod check;
 mod graph;

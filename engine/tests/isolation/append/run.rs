@@ -1,4 +1,4 @@
-//! Histories of a real engine: 16 clients at one level, over real connections, healthy or with the engine killed in between.
+//! Generates histories on a real engine: 16 clients at one isolation level, over real connections, with and without engine kills.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -14,17 +14,17 @@ use super::history::{End, Key, Level, Op, Txn, Value};
 use crate::player::Stage;
 
 const CLIENTS: u64 = 16;
-/// Transactions that choose among the same few lists before they move on to others.
+/// The number of transactions that use the same few lists before the workload moves on to others.
 const WINDOW: u64 = 60;
 const LISTS_AT_ONCE: u64 = 4;
-/// Whoever has not heard anything for so long will not.
+/// The time without progress after which the run counts as hung.
 const SILENCE: Duration = Duration::from_secs(60);
 
-/// What the clients share.
+/// The state shared by the clients.
 struct Run {
-    /// The engine, and how many were killed before it.
+    /// The number of engines killed so far, and the current engine.
     stage: RwLock<(u64, Arc<Stage>)>,
-    /// How many have been killed: what was answered under another count than that of its engine may be lost.
+    /// The number of kills. A commit acknowledged after this count has passed its engine's may be lost.
     kills: AtomicU64,
     clock: AtomicU64,
     next: AtomicU64,
@@ -32,7 +32,7 @@ struct Run {
     level: &'static str,
 }
 
-/// Ends the run for all when one client panics: the others would go on to the end, or wait for it for ever.
+/// A guard that ends the run for all clients when one panics. Otherwise they would run to the end or wait forever.
 struct EndsForAll(Arc<Run>);
 
 impl Drop for EndsForAll {
@@ -43,7 +43,7 @@ impl Drop for EndsForAll {
     }
 }
 
-/// A small generator: what a client does is the same in every run of the same number.
+/// A small deterministic random generator, so that a client's operations depend only on its seed.
 struct Draw(u64);
 
 impl Draw {
@@ -121,11 +121,11 @@ impl Run {
         }
     }
 
-    /// Appends what nobody must ever see, and takes it back.
+    /// Appends a value that must never be visible, then rolls back to a savepoint.
     async fn detour(&self, client: &Client, key: Key, n: u64) {
         client.batch_execute("savepoint detour").await.expect("a savepoint");
         let value = n * 8 + 7;
-        // It may meet a conflict: that is taken back, too.
+        // A conflict error is ignored, because the rollback undoes it too.
         let _ = client.batch_execute(&format!("update lists set v = v || ',{value}' where k = {key}")).await;
         client.batch_execute("rollback to detour; release detour").await.expect("taken back");
     }
@@ -137,7 +137,7 @@ async fn append(
     value: Value,
     ops: &mut Vec<Op>,
 ) -> Result<(), tokio_postgres::Error> {
-    // Noted before it is known to have happened: what of it is seen must have been meant.
+    // Record the append before running it, so that any value that is observed has a known writer.
     ops.push(Op::Append(key, value));
     client.batch_execute(&format!("update lists set v = v || ',{value}' where k = {key}")).await
 }
@@ -154,7 +154,7 @@ async fn read(client: &Client, key: Key, ops: &mut Vec<Op>) -> Result<(), tokio_
     Ok(())
 }
 
-/// Waits for the clients; panics when none of them gets anywhere any more.
+/// Waits for the clients, and panics if none of them makes progress.
 async fn all_ended(run: &Run, clients: &[JoinHandle<Vec<Txn>>]) {
     let (mut heard, mut since) = (0, Instant::now());
     while !clients.iter().all(JoinHandle::is_finished) {
@@ -171,7 +171,7 @@ async fn all_ended(run: &Run, clients: &[JoinHandle<Vec<Txn>>]) {
     }
 }
 
-/// Transactions a run: a few thousand, or as many as the environment says.
+/// Returns the number of transactions per run: `SEXTANT_APPEND_TXNS`, or 2,000 by default.
 fn total() -> u64 {
     std::env::var("SEXTANT_APPEND_TXNS").ok().map_or(2_000, |text| text.parse().expect("a number"))
 }
@@ -199,7 +199,7 @@ async fn run(level: &'static str, kills: u64) -> Vec<Txn> {
         while run.next.load(Ordering::SeqCst) < total * kill / (kills + 1) {
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
-        // Whoever is answered from now on has to reckon with the kill.
+        // Commits acknowledged from here on may be lost in the kill.
         let (_, before) = run.stage.read().clone();
         run.kills.store(kill, Ordering::SeqCst);
         let after = before.after_kill().await;
@@ -221,7 +221,7 @@ async fn run(level: &'static str, kills: u64) -> Vec<Txn> {
     history
 }
 
-/// Every append that was answered is in the end there.
+/// Checks that every acknowledged append is present at the end.
 fn nothing_is_lost(history: &[Txn]) {
     let there: HashSet<(Key, Value)> =
         history.last().into_iter().flat_map(|txn| &txn.ops).fold(HashSet::new(), |mut there, op| {
