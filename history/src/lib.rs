@@ -1,26 +1,26 @@
-//! The history of a volume: its log, sorted by page, and images of its pages in an object store, from which every page can be
-//! had as of any point of a window. Backup, restore, clones and rewinding all read it.
+//! The archive of a volume: its log, sorted by page, and page images in an object store. From these, any page can be reconstructed
+//! as of any LSN in the retention window. Backup, point-in-time recovery, clones and rewinds all read it.
 //!
-//! | module | idea |
+//! | module | contents |
 //! | --- | --- |
-//! | [`name`] | what objects are called |
-//! | [`run`] | an immutable object with all records of a protection group in a range of LSNs, and some page images |
-//! | [`list`] | which runs a group has, and the rule by which a new list counts |
-//! | [`log`] | the log in order |
-//! | [`archive`] | the seam to the object store: a folder, a cloud, or memory with faults; and encryption over it |
-//! | [`page`] | a page as of a point, made of runs alone |
-//! | [`mod@fold`] | neighbouring runs made into one |
-//! | [`retention`] | what is needed, and what may be deleted |
-//! | [`volume`] | the groups of a volume together, and which of its points can be had |
-//! | `newest` | the point up to which all of them are archived |
-//! | [`time`] | which point a time means |
-//! | [`catalog`] | which volume had a name at a time |
-//! | [`marker`] | how storage nodes recognize their archive |
-//! | [`survey`] | what an archive has, and whether all of it can be read |
+//! | [`name`] | object names |
+//! | [`run`] | runs: immutable objects with all records of a protection group in an LSN range, and some page images |
+//! | [`list`] | run lists: which runs a group has, and how a new list is published |
+//! | [`log`] | reading the archived log in LSN order |
+//! | [`archive`] | the object store interface (folder, cloud or memory) and encryption |
+//! | [`page`] | reconstructing a page as of an LSN from runs |
+//! | [`mod@fold`] | merging adjacent runs |
+//! | [`retention`] | which objects are needed, and which may be deleted |
+//! | [`volume`] | all groups of a volume together, and which LSNs can be restored |
+//! | `newest` | the LSN up to which all groups are archived |
+//! | [`time`] | mapping a time to an LSN |
+//! | [`catalog`] | resolving a volume name at a given time |
+//! | [`marker`] | the object by which storage nodes recognize their archive |
+//! | [`survey`] | listing and verifying an archive's contents |
 //!
-//! Nothing here knows a clock, chance or a thread: time and random numbers are arguments, all but the keys and salts of encrypted
-//! objects, on which nothing depends. Futures stay on the thread that
-//! made them, so that a simulator can run them.
+//! This crate uses no clock, randomness or threads: times and random numbers are arguments. The only exceptions are encryption
+//! keys and salts, on which no control flow depends. Futures stay on the thread that created them, so that a simulator can run
+//! them.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 

@@ -1,8 +1,8 @@
-//! The log of a volume out of its archive, in the order in which it was written: for a copy that goes on where it stopped.
+//! Reads a volume's log from the archive in LSN order, so that a copy of the volume can resume where it stopped.
 //!
-//! Runs hold a group's records by page. Those behind a point are gathered from the next run of each group, the lowest first, and put in
-//! order by the volume's chain: each record names the one before it. So what a group has not archived yet ends the answer and is never
-//! left out.
+//! Runs store a group's records sorted by page. The lowest records after a given LSN are collected from the next run of each
+//! group, and ordered by the volume's chain, in which each record links to the previous one. A record that some group has not
+//! archived yet therefore ends the result, and is never skipped.
 
 use std::collections::BTreeMap;
 
@@ -13,26 +13,25 @@ use crate::page::{GroupHistory, PastPage};
 use crate::run::EntryKind;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
 
-/// Chunks that are read at once: about 1 MiB.
+/// The number of chunks read per request: about 1 MiB.
 const CHUNKS: usize = 16;
 
-/// A record, as it stands in its batch.
+/// An archived log record, encoded as in its batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Logged {
-    /// Whose log it is in.
+    /// The protection group that the record belongs to.
     pub pg: PgId,
-    /// Its LSN.
     pub lsn: Lsn,
-    /// The record.
+    /// The encoded record.
     pub bytes: Bytes,
 }
 
-/// The records with the lowest LSNs, as many as there is room for.
+/// A size-limited buffer that retains the records with the lowest LSNs.
 struct Lowest {
     records: BTreeMap<Lsn, Logged>,
     bytes: usize,
     room: usize,
-    /// Above, some may have been left out.
+    /// Records above this LSN may have been dropped from the buffer.
     upto: Lsn,
 }
 
@@ -51,7 +50,7 @@ impl Lowest {
         }
     }
 
-    /// Whole mini-transactions behind `after`, as far as none is missing.
+    /// Returns the complete mini-transactions that follow `after`, up to the first missing record.
     fn in_order(self, after: Lsn) -> Result<Vec<Logged>, sextant_redo::DecodeError> {
         let (mut last, mut whole, mut out) = (after, 0, Vec::new());
         for record in self.records.into_values() {
@@ -71,11 +70,12 @@ impl Lowest {
 }
 
 impl VolumeHistory<'_> {
-    /// The mini-transactions behind `after`, a consistency point, in order; about `bytes` of them at most, which must have room for one.
-    /// Nothing when the next one is not archived yet.
+    /// Returns the records of the mini-transactions that follow the consistency point `after`, in LSN order. The result is at most
+    /// about `bytes` long, and `bytes` must be enough for one mini-transaction. The result is empty if the next mini-transaction
+    /// is not archived yet.
     ///
     /// # Errors
-    /// [`VolumeHistoryError::LogGone`] when the archive does not reach back so far.
+    /// [`VolumeHistoryError::LogGone`] if the archive does not reach back to `after`.
     pub async fn log_behind(&self, after: Lsn, bytes: usize) -> Result<Vec<Logged>, VolumeHistoryError> {
         let ends = |group: &GroupHistory<'_>| {
             let runs = &group.list().runs;
@@ -84,7 +84,7 @@ impl VolumeHistory<'_> {
         let mut ends: Vec<Lsn> = self.groups().iter().flat_map(ends).collect();
         ends.sort_unstable();
         ends.dedup();
-        // A mini-transaction may go on in the next run of another group.
+        // A mini-transaction may continue in the next run of another group.
         for upto in ends {
             let mut lowest = Lowest { records: BTreeMap::new(), bytes: 0, room: bytes, upto };
             for group in self.groups() {
@@ -98,10 +98,10 @@ impl VolumeHistory<'_> {
         Ok(Vec::new())
     }
 
-    /// Every page that was written up to `point`, with its page LSN, by that.
+    /// Returns every page written up to `point` with its page LSN, sorted by page LSN.
     ///
     /// # Errors
-    /// [`VolumeHistoryError::OfOrigin`] for a branch that still had pages from its origin alone.
+    /// [`VolumeHistoryError::OfOrigin`] for a branch that still depended on its origin for some pages.
     pub async fn pages(&self, point: Lsn) -> Result<Vec<(Lsn, PageId)>, VolumeHistoryError> {
         let mut pages = Vec::new();
         for group in self.groups() {
@@ -138,7 +138,7 @@ impl GroupHistory<'_> {
                 let chunks = start..(start + CHUNKS).min(run.chunks());
                 for entry in run.entries(self.archive(), chunks).await? {
                     if entry.kind == EntryKind::Record && entry.lsn > after && entry.lsn <= lowest.upto {
-                        // A copy, or each small record would hold a whole chunk in memory.
+                        // Copy the bytes, because a slice would pin the whole chunk in memory.
                         let bytes = Bytes::copy_from_slice(&entry.bytes);
                         lowest.take(Logged { pg: self.pg(), lsn: entry.lsn, bytes });
                     }
@@ -159,7 +159,7 @@ mod tests {
     use crate::run::RunBuilder;
     use crate::testing::{Random, Volume, block_on, group};
 
-    /// A volume that is archived in runs of ten mini-transactions, from the run `first` on.
+    /// Returns a volume archived in runs of ten mini-transactions each, starting with run number `first`.
     async fn archived(runs: u64, first: u64) -> (MemoryArchive, Volume) {
         let (archive, mut volume, mut random) = (MemoryArchive::new(), Volume::new(), Random(4));
         let about = About {

@@ -1,4 +1,5 @@
-//! The marker by which storage nodes recognize their cluster's archive. An empty mount point has none, so nothing is written there.
+//! The marker object by which storage nodes recognize their cluster's archive. An empty mount point has no marker, so nodes do not
+//! write there.
 
 use std::fmt;
 
@@ -9,17 +10,17 @@ use crate::archive::{Archive, ArchiveError};
 use crate::name::hex;
 
 const FRONT: &str = "sextant-archive-1";
-/// Every marker has this length, so one request reads it.
+/// The fixed size of a marker, which lets a single request read it.
 const BYTES: u64 = FRONT.len() as u64 + 2 * 17 + 5 + 1;
 
 /// The identity of a cluster's archive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Marker {
-    /// When it was made, as Unix time in seconds.
+    /// The creation time, as Unix time in seconds.
     pub created: u64,
-    /// Random.
+    /// A random number that makes the marker unique.
     pub random: u64,
-    /// An operator made it, to replace an archive that is lost.
+    /// Whether an operator created the marker to replace a lost archive.
     pub by_operator: bool,
 }
 
@@ -35,7 +36,7 @@ fn object(cluster: ClusterId) -> String {
 }
 
 impl Marker {
-    /// Reads what `Display` writes.
+    /// Parses the text that `Display` writes.
     #[must_use]
     pub fn parse(text: &str) -> Option<Marker> {
         let [FRONT, created, random, maker @ ("init" | "node")] =
@@ -46,7 +47,7 @@ impl Marker {
         Some(Marker { created: hex(created)?, random: hex(random)?, by_operator: maker == "init" })
     }
 
-    /// Reads the marker of a cluster. `None` if the archive has none.
+    /// Reads a cluster's marker. Returns `None` if the archive has none.
     pub async fn read(archive: &dyn Archive, cluster: ClusterId) -> Result<Option<Marker>, ArchiveError> {
         let object = object(cluster);
         let found = match archive.read(&object, 0..BYTES).await {
@@ -58,7 +59,7 @@ impl Marker {
         found.map(Some).ok_or(ArchiveError::Unidentified { why: "its marker is damaged" })
     }
 
-    /// Writes this marker in the place of any other one.
+    /// Writes this marker, replacing any existing marker.
     pub async fn replace(self, archive: &dyn Archive, cluster: ClusterId) -> Result<(), ArchiveError> {
         archive.delete(&object(cluster)).await?;
         self.create(archive, cluster).await
@@ -68,15 +69,15 @@ impl Marker {
         archive.create(&object(cluster), Bytes::from(format!("{self}\n"))).await
     }
 
-    /// Whether a node that knows this marker may write to an archive that has `found`. An older marker counts, because a node that was
-    /// first started over an empty mount point has made a marker of its own there.
+    /// Whether a node that remembers this marker may write to an archive whose marker is `found`. An older marker is accepted,
+    /// because a node that first started over an empty mount point will have created a newer marker of its own there.
     fn accepts(self, found: Marker) -> bool {
         found == self || found.created < self.created || found.by_operator
     }
 }
 
-/// Makes sure that the archive is the one whose marker a node knows, and returns the marker to remember. A node that knows none takes
-/// the one that is there, or creates `fresh`.
+/// Checks that the archive's marker is acceptable to a node that remembers `known`, and returns the marker to remember. A node
+/// that remembers none adopts the existing marker, or creates `fresh`.
 pub async fn identify(
     archive: &dyn Archive,
     cluster: ClusterId,
@@ -111,7 +112,7 @@ mod tests {
         assert_eq!((check(&archive, None, first), check(&archive, None, second)), (Some(first), Some(first)));
         assert_eq!(check(&mount_point, Some(first), second), None);
         assert!(mount_point.names().is_empty());
-        // A new node cannot know. The others do not follow it, and it finds its way back.
+        // A new node cannot detect the empty mount point. Other nodes reject its marker, and it later accepts the real archive.
         assert_eq!(check(&mount_point, None, second), Some(second));
         assert_eq!(
             (check(&mount_point, Some(first), third), check(&archive, Some(second), third)),

@@ -2,39 +2,40 @@
 //!
 //! ```text
 //! CLUSTER/marker                             the identity of the cluster's archive
-//! CLUSTER/VOLUME/about-N.json                what the volume is
-//! CLUSTER/VOLUME/names-N.json                the names that it has had
-//! CLUSTER/VOLUME/hold-POINT-UNTIL            a mark that ends at a time
-//! CLUSTER/VOLUME/key-N.json                  the key of an encrypted volume, wrapped by the operator's
-//! CLUSTER/VOLUME/refused-NODE                 a mark: the storage node does not archive the volume, for want of a key
-//! CLUSTER/VOLUME/keep-POINT-X                a mark: somebody restores the volume as of this point
-//! CLUSTER/VOLUME/PG/list-N.json              the runs of a protection group
+//! CLUSTER/VOLUME/about-N.json                the volume's description
+//! CLUSTER/VOLUME/names-N.json                the volume's past and present names
+//! CLUSTER/VOLUME/hold-POINT-UNTIL            retains an LSN until a given time
+//! CLUSTER/VOLUME/key-N.json                  the key of an encrypted volume, wrapped by the operator's key
+//! CLUSTER/VOLUME/refused-NODE                the storage node cannot archive the volume because it lacks a key
+//! CLUSTER/VOLUME/keep-POINT-X                retains an LSN while a restore reads it
+//! CLUSTER/VOLUME/PG/list-N.json              the run list of a protection group
 //! CLUSTER/VOLUME/PG/run-N-FROM-TO-X.sxh      a run
 //! ```
 //!
-//! N is the number of a list or description, X is random. Numbers have 16 hex digits, the cluster 32, so names sort.
+//! N is the version number of a list or description, and X is random. Numbers have 16 hex digits (32 for the cluster), so names
+//! sort numerically.
 
 use std::fmt;
 
 use sextant_redo::{ClusterId, Lsn, NodeId, SegmentId, VolumeId};
 
-/// One protection group of one cluster's volume: what a list and its runs are about.
+/// Identifies a protection group in the archive by cluster, volume and group number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Group {
-    /// The cluster that wrote it.
+    /// The cluster that archived the group.
     pub cluster: ClusterId,
-    /// Volume and protection group.
+    /// The volume and the protection group number.
     pub segment: SegmentId,
 }
 
 impl Group {
-    /// The folder of its lists and runs.
+    /// Returns the folder that holds the group's lists and runs.
     #[must_use]
     pub fn folder(&self) -> String {
         format!("{}/{:016x}", volume_folder(self.cluster, self.segment.volume), self.segment.pg.0)
     }
 
-    /// The whole name of one of its objects.
+    /// Returns the full name of an object in the group's folder.
     #[must_use]
     pub fn object(&self, name: impl fmt::Display) -> String {
         format!("{}/{name}", self.folder())
@@ -48,76 +49,75 @@ impl fmt::Display for Group {
     }
 }
 
-/// The folder of a volume: its descriptions, marks, and the folders of its groups.
+/// Returns a volume's folder, which holds its descriptions, its marker objects and the folders of its groups.
 #[must_use]
 pub fn volume_folder(cluster: ClusterId, volume: VolumeId) -> String {
     format!("{cluster}/{:016x}", volume.0)
 }
 
-/// The cluster of a folder's name; `None` for another folder.
+/// Parses a folder name as a cluster ID. Returns `None` if it is not a cluster's folder.
 pub(crate) fn cluster_of(folder: &str) -> Option<ClusterId> {
     let cluster = u128::from_str_radix(folder, 16).map(ClusterId).ok()?;
     (cluster.to_string() == folder).then_some(cluster)
 }
 
-/// The volume in whose folder an object or a folder is; `None` outside of all.
+/// Returns the volume whose folder contains this object or folder, if any.
 pub(crate) fn volume_of(object: &str) -> Option<(ClusterId, VolumeId)> {
     let mut parts = object.split('/');
     Some((cluster_of(parts.next()?)?, VolumeId(hex(parts.next()?)?)))
 }
 
-/// The last part of an object's name.
+/// The parsed last component of an archive object's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ObjectName {
-    /// A description of a volume.
+    /// A volume description.
     About {
-        /// Its number: the highest one counts.
+        /// The version number; the highest is current.
         number: u64,
     },
-    /// The names that a volume has had.
+    /// A volume's past and present names.
     Names {
-        /// Its number: the highest one counts.
+        /// The version number; the highest is current.
         number: u64,
     },
-    /// A mark: the point stays until a time.
+    /// A marker object that keeps an LSN restorable until a given time.
     Hold {
-        /// The point.
+        /// The retained LSN.
         point: Lsn,
-        /// Unix time in seconds.
+        /// The expiry time, as Unix time in seconds.
         until: u64,
     },
-    /// The key of an encrypted volume.
+    /// The wrapped key of an encrypted volume.
     Key {
-        /// Its number: the highest one counts.
+        /// The version number; the highest is current.
         number: u64,
     },
-    /// A mark: this node does not archive the volume, which is encrypted, because it has no key for that.
+    /// A marker object reporting that a storage node cannot archive this encrypted volume because it lacks the key.
     Refused {
-        /// The storage node.
         node: NodeId,
     },
-    /// A mark: the point stays while it is there.
+    /// A marker object that keeps an LSN restorable for as long as the object exists.
     Keep {
-        /// The point.
+        /// The retained LSN.
         point: Lsn,
-        /// Random.
+        /// A random number that makes the name unique.
         random: u64,
     },
-    /// A list of a group's runs.
+    /// The run list of a protection group.
     List {
-        /// Its number: the highest one counts.
+        /// The version number; the highest is current.
         number: u64,
     },
-    /// A run.
+    /// A run of archived log records and page images.
     Run {
-        /// The list that its keeper would have made next when it began the run. That list is the first that may name
-        /// it, or a later one, if all between them are of the same keeper.
+        /// The number of the keeper's next list when it started the run. The run first appears in that list, or in a later one if
+        /// the same keeper wrote all lists in between.
         number: u64,
-        /// The run has all records above this LSN...
+        /// The exclusive lower bound of the run's LSN range.
         from: Lsn,
-        /// ...up to this one.
+        /// The inclusive upper bound of the run's LSN range.
         to: Lsn,
-        /// Random.
+        /// A random number that makes the name unique.
         random: u64,
     },
 }
@@ -140,7 +140,7 @@ impl fmt::Display for ObjectName {
 }
 
 impl ObjectName {
-    /// Reads a name; `None` for one that no object of the history has.
+    /// Parses an object name. Returns `None` if it matches none of the archive's name patterns.
     #[must_use]
     pub fn parse(name: &str) -> Option<ObjectName> {
         let (kind, rest) = name.split_once('-')?;
@@ -175,7 +175,7 @@ impl ObjectName {
     }
 }
 
-/// 16 lower-case hex digits, as they are written.
+/// Parses exactly 16 lower-case hex digits, the form used in object names.
 pub(crate) fn hex(digits: &str) -> Option<u64> {
     let ours = digits.len() == 16 && digits.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
     ours.then(|| u64::from_str_radix(digits, 16).ok()).flatten()

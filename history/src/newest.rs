@@ -1,9 +1,9 @@
-//! The point up to which all groups of a volume are archived.
+//! Finds the LSN up to which all protection groups of a volume are archived.
 //!
-//! No list can say it: a group that is seldom written has an old archived point and nothing above it, and one whose first run is not there
-//! yet looks like one that nobody has written to. So the volume's chain of records is followed through the runs of all groups, up to its
-//! first break. The keeper of group 0 does that after each run and notes in its list how far it came ([`List::whole`]); readers go on
-//! from there.
+//! No single run list can show this: a rarely written group has an old archived LSN and no records above it, and a group whose
+//! first run is still missing looks like a group that was never written. The volume's record chain is therefore followed through
+//! the runs of all groups up to its first break. The keeper of group 0 does this after each run and stores the result in its list
+//! ([`List::whole`]); readers continue from there.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -16,18 +16,18 @@ use crate::page::GroupHistory;
 use crate::run::ReadError;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
 
-/// The records of a group above a point, in order. Memory holds the links of one run.
+/// A cursor over a group's records above an LSN, in LSN order. It holds the links of one run in memory at a time.
 struct Records<'h, 'a> {
     group: &'h GroupHistory<'a>,
     above: Lsn,
-    /// The first run that was not read.
+    /// The index of the first unread run.
     run: usize,
-    /// From the newest down.
+    /// The remaining links of the current run, newest first.
     links: Vec<RecordLinks>,
 }
 
 impl Records<'_, '_> {
-    /// The next record's LSN. Counts the bytes of the runs that it reads.
+    /// Returns the LSN of the next record. Adds the size of each run that it reads to `read`.
     async fn peek(&mut self, read: &mut u64) -> Result<Option<Lsn>, ReadError> {
         while self.links.is_empty()
             && let Some(run) = self.group.list().runs.get(self.run)
@@ -44,18 +44,19 @@ impl Records<'_, '_> {
 }
 
 impl VolumeHistory<'_> {
-    /// The highest point up to which all groups are archived.
+    /// Returns the highest LSN up to which all groups are archived.
     pub async fn newest_point(&self) -> Result<Lsn, VolumeHistoryError> {
         self.newest_within(u64::MAX).await
     }
 
-    /// Where the log begins that every group has without a gap. Below it the chain cannot be followed: it is taken up again above.
+    /// Returns the LSN from which the archived log of every group is contiguous. The record chain cannot be followed across a gap,
+    /// so it is resumed above this LSN.
     #[must_use]
     pub fn joined_from(&self) -> Lsn {
         self.groups().iter().map(GroupHistory::list).map(List::joined_from).max().unwrap_or(Lsn::ZERO)
     }
 
-    /// A point up to which all groups are archived: the highest one that about so many bytes of runs show.
+    /// Returns the highest LSN up to which all groups can be shown to be archived by reading about `bytes` bytes of runs.
     pub async fn newest_within(&self, bytes: u64) -> Result<Lsn, VolumeHistoryError> {
         let groups = self.groups();
         let whole = groups[0].list().whole.unwrap_or(groups[0].beginning());
@@ -89,8 +90,9 @@ mod tests {
     use crate::run::RunBuilder;
     use crate::testing::{Random, Volume, block_on, group};
 
-    /// Six runs of ten mini-transactions, one a second. Those in `elsewhere` are of a group that has no list; the runs in `deleted` are
-    /// gone; the list says that so many are `whole`. Gives how many mini-transactions the newest point has.
+    /// Archives six runs of ten mini-transactions, one per second, and returns how many mini-transactions the newest archived LSN
+    /// covers. The mini-transactions in `elsewhere` belong to a group without a list, the runs in `deleted` are removed, and the
+    /// list records the first `whole` as archived.
     fn newest(elsewhere: &[usize], deleted: &[usize], whole: usize, bytes: u64) -> usize {
         let (archive, mut volume, mut random) = (MemoryArchive::new(), Volume::new(), Random(4));
         let page = |n: usize| if elsewhere.contains(&n) { 99 } else { n as u64 % 7 };

@@ -1,5 +1,5 @@
-//! What an archive has, read from it alone: which groups of which volumes, how far each can be had, and whether all of it can be
-//! read.
+//! Inspects an archive without access to the cluster: which volumes and groups it holds, which LSNs can be restored, and whether
+//! all of it is readable.
 
 use bytes::Bytes;
 use serde::Serialize;
@@ -11,37 +11,34 @@ use crate::name::{Group, ObjectName, cluster_of, hex, volume_folder};
 use crate::page::{Beginning, GroupHistory};
 use crate::run::{Run, RunId, SealTimes};
 
-/// Chunks of a run that are read at once: about 1 MiB.
+/// The number of chunks read per request: about 1 MiB.
 const CHUNKS: usize = 16;
-/// How often, in seconds, a node says again that it does not archive a volume.
+/// The interval in seconds at which a node renews its marker that it cannot archive a volume.
 pub const REFUSED_S: u64 = 3600;
-/// Faults of a group that are told.
+/// The maximum number of faults reported per group.
 const FAULTS_MAX: usize = 20;
 
-/// How a group's history stands, as its newest list has it.
+/// A summary of one protection group's archive, according to its newest run list.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct GroupSurvey {
-    /// Whose volume it is.
     pub cluster: ClusterId,
-    /// The volume.
     pub volume: VolumeId,
-    /// The protection group.
     pub pg: PgId,
-    /// The number of the newest list.
+    /// The number of the newest run list.
     pub list: u64,
-    /// The storage node that keeps it.
+    /// The storage node that archives the group.
     pub keeper: NodeId,
-    /// All pages can be had as of every point from here on; `None` while none can.
+    /// The lowest LSN from which all pages can be reconstructed at every later LSN; `None` if there is none yet.
     pub from: Option<Lsn>,
-    /// The last record that is archived.
+    /// The LSN of the last archived record.
     pub archived: Lsn,
-    /// The first and the last second that are known (Unix time).
+    /// The earliest and the latest second in the archived log (Unix time).
     pub seconds: Option<[u32; 2]>,
-    /// Log that no run has: above the first LSN, up to the second.
+    /// The LSN ranges that no run covers, each as an exclusive start and an inclusive end.
     pub gaps: Vec<[Lsn; 2]>,
-    /// How many runs there are.
+    /// The number of runs.
     pub runs: usize,
-    /// Bytes of them.
+    /// The total size of the runs.
     pub bytes: u64,
 }
 
@@ -66,19 +63,19 @@ impl GroupSurvey {
     }
 }
 
-/// What came of reading all of a group's history.
+/// The result of verifying one protection group's archive.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Verified {
-    /// How it stands.
+    /// The summary of the group's archive.
     #[serde(flatten)]
     pub survey: GroupSurvey,
-    /// Pages that were made as of the archived point.
+    /// The number of pages that were reconstructed as of the last archived LSN.
     pub pages: u64,
-    /// What is wrong, each with the object's name; at most 20.
+    /// The faults found (at most 20), each with the object's name.
     pub faults: Vec<String>,
 }
 
-/// The volumes that have a folder in the archive, in order. Folders of other names are passed over.
+/// Returns the volumes that have a folder in the archive, sorted. Ignores folders with other names.
 pub async fn volumes(archive: &dyn Archive) -> Result<Vec<(ClusterId, VolumeId)>, ArchiveError> {
     let mut volumes = Vec::new();
     for cluster in archive.list("").await?.folders.iter().filter_map(|folder| cluster_of(folder)) {
@@ -88,7 +85,7 @@ pub async fn volumes(archive: &dyn Archive) -> Result<Vec<(ClusterId, VolumeId)>
     Ok(volumes)
 }
 
-/// The groups of a volume that have a folder, in order.
+/// Returns the protection groups of a volume that have a folder, sorted.
 pub async fn groups_of(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),
@@ -98,7 +95,7 @@ pub async fn groups_of(
     Ok(pgs.map(|pg| Group { cluster, segment: SegmentId { volume, pg: PgId(pg) } }).collect())
 }
 
-/// The groups of all volumes, in order.
+/// Returns the protection groups of all volumes, sorted.
 pub async fn groups(archive: &dyn Archive) -> Result<Vec<Group>, ArchiveError> {
     let mut groups = Vec::new();
     for volume in volumes(archive).await? {
@@ -107,8 +104,8 @@ pub async fn groups(archive: &dyn Archive) -> Result<Vec<Group>, ArchiveError> {
     Ok(groups)
 }
 
-/// Says that a node does not archive a volume that is encrypted, because it has no key for that. Who still refuses says it again within
-/// [`REFUSED_S`].
+/// Writes a marker stating that `node` cannot archive an encrypted volume because it lacks the key. The node must renew the marker
+/// every [`REFUSED_S`] seconds.
 pub async fn refuse(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),
@@ -118,7 +115,7 @@ pub async fn refuse(
     archive.create(&refusal((cluster, volume), node), Bytes::new()).await
 }
 
-/// The node archives the volume after all.
+/// Deletes the marker that [`refuse`] wrote, once the node can archive the volume.
 pub async fn withdraw_refusal(
     archive: &dyn Archive,
     volume: (ClusterId, VolumeId),
@@ -131,7 +128,7 @@ fn refusal((cluster, volume): (ClusterId, VolumeId), node: NodeId) -> String {
     format!("{}/{}", volume_folder(cluster, volume), ObjectName::Refused { node })
 }
 
-/// The nodes that refuse to archive a volume for want of a key; `now` is Unix time in seconds.
+/// Returns the nodes that currently cannot archive a volume because they lack the key. `now` is Unix time in seconds.
 pub async fn refused_by(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),
@@ -145,13 +142,13 @@ pub async fn refused_by(
     Ok(objects.iter().filter_map(refused).collect())
 }
 
-/// How a group's history stands; `None` where it has no list.
+/// Summarizes a group's archive. Returns `None` if the group has no run list.
 pub async fn survey(archive: &dyn Archive, group: Group) -> Result<Option<GroupSurvey>, DocumentError> {
     Ok(newest::<List>(archive, &group).await?.map(|newest| GroupSurvey::new(group, &newest)))
 }
 
-/// Reads every run of a group from end to end, then makes all pages as of the archived point, where every image is compared with
-/// what the records in front of it make. `None` where the group has no list.
+/// Verifies a group's archive: reads every run completely, then reconstructs all pages as of the last archived LSN, comparing each
+/// image with the result of the records before it. Returns `None` if the group has no run list.
 pub async fn verify(archive: &dyn Archive, group: Group) -> Result<Option<Verified>, DocumentError> {
     let Some(newest) = newest::<List>(archive, &group).await? else { return Ok(None) };
     let mut verified = Verified { survey: GroupSurvey::new(group, &newest), pages: 0, faults: Vec::new() };
@@ -162,7 +159,7 @@ pub async fn verify(archive: &dyn Archive, group: Group) -> Result<Option<Verifi
         }
     }
     let point = newest.document.archived;
-    // Where the runs are damaged the pages would tell the same once more.
+    // Skip page reconstruction if runs are damaged, since it would report the same faults again.
     if verified.survey.from.is_some_and(|from| from <= point) && verified.faults.is_empty() {
         let history = GroupHistory::new(archive, group, newest.document, Beginning::Empty);
         if let Err(fault) = make_pages(&history, point, &mut verified.pages).await {

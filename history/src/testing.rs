@@ -1,4 +1,5 @@
-//! What tests share: a volume with one protection group, written by real records, which remembers every version of its pages.
+//! Test helpers: a model volume with one protection group, which is written with real redo records and retains every version of
+//! its pages.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -15,13 +16,13 @@ use crate::list::{List, Newest, newest, publish};
 use crate::name::Group;
 use crate::run::RunBuilder;
 
-/// Runs a future to its end.
+/// Runs a future to completion on the current thread.
 pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.expect("a runtime for one thread").block_on(future)
 }
 
-/// Numbers that a seed decides (SplitMix64).
+/// A seeded pseudo-random number generator (SplitMix64).
 pub(crate) struct Random(pub(crate) u64);
 
 impl Random {
@@ -33,7 +34,7 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    /// Below `end`, which is above 0.
+    /// Returns a number in `0..end`. `end` must be above 0.
     pub(crate) fn below(&mut self, end: u64) -> u64 {
         self.next() % end
     }
@@ -51,7 +52,7 @@ pub(crate) fn group() -> Group {
     Group { cluster: ClusterId(0xc1), segment: SegmentId { volume: VolumeId(7), pg: PgId(0) } }
 }
 
-/// Changes a volume, and archives it in so many runs behind those that there are.
+/// Writes to a volume and archives the changes as `runs` additional runs.
 pub(crate) async fn archive_runs(archive: &dyn Archive, volume: &mut Volume, runs: u64) {
     let mut random = Random(runs);
     let newest = newest::<List>(archive, &group()).await.expect("readable");
@@ -72,12 +73,12 @@ pub(crate) async fn archive_runs(archive: &dyn Archive, volume: &mut Volume, run
     }
 }
 
-/// The model.
+/// A model volume that retains its log and every version of its pages.
 pub(crate) struct Volume {
     last: Lsn,
     next: Lsn,
     versions: BTreeMap<PageId, Vec<Page>>,
-    /// The log, a mini-transaction a batch.
+    /// The log, with one mini-transaction per batch.
     pub(crate) batches: Vec<Batch>,
 }
 
@@ -86,7 +87,7 @@ impl Volume {
         Volume { last: Lsn::ZERO, next: Lsn(100), versions: BTreeMap::new(), batches: Vec::new() }
     }
 
-    /// Changes these pages in one mini-transaction, and gives its consistency point.
+    /// Modifies these pages in one mini-transaction, and returns its consistency point.
     pub(crate) fn write(&mut self, random: &mut Random, pages: &[u64]) -> Lsn {
         let mut mtr = Mtr::new();
         for page in pages.iter().map(|page| PageId(*page)) {
@@ -106,7 +107,7 @@ impl Volume {
         self.log(&mtr)
     }
 
-    /// Logs the first record of a page in a branch, whose origin had it with this body, or had nothing there.
+    /// Logs a branch's first record for a page. `origin` is the page's body in the origin, or `None` if the origin lacks the page.
     pub(crate) fn bring(&mut self, page: u64, origin: Option<&[u8]>) {
         let mut mtr = Mtr::new();
         let at = mtr.add_page(PageId(page), Lsn::ZERO);
@@ -117,7 +118,7 @@ impl Volume {
         self.log(&mtr);
     }
 
-    /// Fills pages with bytes that do not pack.
+    /// Fills pages with incompressible bytes.
     pub(crate) fn fill(&mut self, random: &mut Random, pages: impl Iterator<Item = u64>) {
         for page in pages.map(PageId) {
             let mut mtr = Mtr::new();
@@ -146,7 +147,7 @@ impl Volume {
         self.last
     }
 
-    /// A page as of a point, sealed.
+    /// Returns a page as of `point`, with its checksum set.
     pub(crate) fn page(&self, page: PageId, point: Lsn) -> Page {
         let versions = self.versions.get(&page).map_or(&[][..], |versions| versions);
         versions[..versions.partition_point(|version| version.lsn() <= point)].last().cloned().unwrap_or_else(
@@ -158,14 +159,14 @@ impl Volume {
         )
     }
 
-    /// The last record at or below a point.
+    /// Returns the LSN of the last record at or below `point`.
     pub(crate) fn last(&self, point: Lsn) -> Lsn {
         let batches = &self.batches[..self.batches.partition_point(|batch| batch.header().first <= point)];
         let lsns = batches.last().map_or(&[][..], |batch| batch.contents());
         lsns.iter().map(|at| at.lsn).take_while(|lsn| *lsn <= point).last().unwrap_or(Lsn::ZERO)
     }
 
-    /// The pages that were ever written.
+    /// Returns the pages that were ever written.
     pub(crate) fn pages(&self) -> impl Iterator<Item = PageId> {
         self.versions.keys().copied()
     }

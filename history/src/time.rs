@@ -1,8 +1,8 @@
-//! Which point of a volume's log a time means, and which time a point has.
+//! Maps between times and LSNs of a volume's log, for point-in-time recovery.
 //!
-//! The writer seals all batches of a round at one time. A commit begins before its round is sealed and is acknowledged afterwards. So the
-//! end of the last round that was sealed before a time has every commit that was acknowledged before that time, and no commit that
-//! began after it.
+//! The writer seals all batches of a round at the same time. A commit begins before its round is sealed and is acknowledged
+//! afterwards. The end of the last round sealed before a given time therefore includes every commit that was acknowledged before
+//! that time, and no commit that began after it.
 
 use std::cmp::Reverse;
 
@@ -13,14 +13,14 @@ use crate::page::GroupHistory;
 use crate::run::MICROS;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
 
-/// Where a time lies in a volume's archived log.
+/// The position of a time in a volume's archived log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Position {
-    /// Before the volume's first record. A branch was then what its origin was.
+    /// The time is before the volume's first record. A branch was identical to its origin then.
     BeforeFirst,
-    /// At this point. The archive has later log, so nothing is missing.
+    /// The time corresponds to this LSN. The archive has later log, so the result is final.
     At(Lsn),
-    /// At or after the newest point, which is this one. Log that is not archived yet may be older than the time.
+    /// The time is at or after this LSN, the newest archived one. Log that is not archived yet may still precede the time.
     AfterLast(Lsn),
 }
 
@@ -29,7 +29,8 @@ impl<'a> VolumeHistory<'a> {
         self.groups().iter().flat_map(|group| group.list().runs.iter().map(move |run| (group, run)))
     }
 
-    /// Finds a time (Unix time in microseconds). If the writer's clock passed it several times, the last one counts.
+    /// Finds the position of a time (Unix time in microseconds) in the log. If the writer's clock passed that time more than once,
+    /// the last occurrence is used.
     ///
     /// # Errors
     /// [`VolumeHistoryError::NoSuchTime`] if the log of that time was deleted or never archived.
@@ -40,7 +41,7 @@ impl<'a> VolumeHistory<'a> {
             point = point.max(self.by_whole_seconds(micros, newest).await?);
         }
         let point = point.max(beginning).min(newest);
-        // A gap that follows the point may hide rounds from before the time.
+        // A gap directly after this LSN may hide rounds that were sealed before the requested time.
         let hides =
             |group: &GroupHistory<'_>| group.list().gaps().any(|[from, to]| from <= point && point < to);
         if self.groups().iter().any(hides) {
@@ -53,7 +54,7 @@ impl<'a> VolumeHistory<'a> {
         })
     }
 
-    /// The end of the last round that was sealed before the time, and whether the log that follows has seal times.
+    /// Returns the end of the last round sealed before `micros`, and whether the log after it has seal times.
     async fn last_sealed_before(&self, micros: u64) -> Result<(Lsn, bool), VolumeHistoryError> {
         let begins_before =
             |run: &RunInfo| run.seconds.is_some_and(|[first, _]| u64::from(first) * MICROS < micros);
@@ -76,7 +77,8 @@ impl<'a> VolumeHistory<'a> {
         Ok((point, untimed_to <= point && !self.runs().any(|(_, run)| is_untimed(run))))
     }
 
-    /// The point by the time table of group 0, for log that older builds archived. It may include the first commit after the time.
+    /// Maps a time to an LSN using the per-second time table of group 0, for log that older builds archived. The result may
+    /// include the first commit after the time.
     async fn by_whole_seconds(&self, micros: u64, newest: Lsn) -> Result<Lsn, VolumeHistoryError> {
         let second = u32::try_from(micros / MICROS).unwrap_or(u32::MAX).saturating_sub(1);
         let known = self.groups()[0].points_at(second).await?;
@@ -88,7 +90,8 @@ impl<'a> VolumeHistory<'a> {
         })
     }
 
-    /// A time (Unix time in microseconds) at which the volume was as of `point`. `None` if the archive has no times for it.
+    /// Returns a time (Unix time in microseconds) at which the volume was at LSN `point`, or `None` if the archive has no times
+    /// for it.
     pub async fn time_of(&self, point: Lsn) -> Result<Option<u64>, VolumeHistoryError> {
         let covers = |run: &RunInfo| run.seconds.is_some() && run.from < point && point <= run.to;
         let mut runs: Vec<_> = self.runs().filter(|(_, run)| covers(run)).collect();
@@ -110,7 +113,7 @@ impl<'a> VolumeHistory<'a> {
         Ok(nearest.map(|(_, micros)| micros + 1))
     }
 
-    /// The first and the last time (Unix time in microseconds) between which the volume's own log can be restored.
+    /// Returns the earliest and the latest time (Unix time in microseconds) to which the volume can be restored from its own log.
     pub async fn restorable(&self) -> Result<Option<[u64; 2]>, VolumeHistoryError> {
         let (beginning, newest) = (self.groups()[0].beginning(), self.newest_point().await?);
         let mut from = beginning;
@@ -122,7 +125,7 @@ impl<'a> VolumeHistory<'a> {
         Ok(self.time_of(newest).await?.filter(|_| from <= newest).map(|last| [first.unwrap_or(last), last]))
     }
 
-    /// The error for a time of which the archive has nothing.
+    /// Returns the error for a time that the archive does not cover.
     #[must_use]
     pub fn no_such_time(&self) -> VolumeHistoryError {
         let [first, last] = self.seconds().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The history of a whole volume: its groups together, and which of its points can be had.
+//! Reads the archive of a whole volume: all of its protection groups together, and which LSNs can be restored.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -14,63 +14,61 @@ use crate::page::{Beginning, ChunkCache, GroupHistory, PastError, PastPage};
 use crate::run::{MICROS, ReadError};
 use crate::time::Position;
 
-/// Why a volume's history has no answer.
+/// An error while reading a volume's archive.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum VolumeHistoryError {
-    /// The archive does not answer.
+    /// An archive operation failed.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    /// A list or a description is missing or damaged.
+    /// A run list or the volume description is missing or damaged.
     #[error(transparent)]
     Document(#[from] DocumentError),
     /// A run cannot be read.
     #[error(transparent)]
     Run(#[from] ReadError),
-    /// A page cannot be had.
+    /// A page cannot be reconstructed.
     #[error(transparent)]
     Past(#[from] PastError),
-    /// There is no such volume.
+    /// The archive does not contain this volume.
     #[error(
         "the archive has no history of volume {volume} of cluster {cluster} yet: a storage node begins one within some minutes after \
          its start"
     )]
     Unknown {
-        /// The cluster.
         cluster: ClusterId,
-        /// The volume.
         volume: VolumeId,
     },
-    /// The archive begins later, or has a gap there.
-    #[error("the archive does not have the log behind LSN {after}: what it has goes on at {first}")]
+    /// The requested log precedes the start of the archive, or lies in a gap.
+    #[error("the archive does not have the log after LSN {after}: the archived log resumes at {first}")]
     LogGone {
-        /// The last record before.
+        /// The LSN of the last record before the missing log.
         after: Lsn,
-        /// Where what there is goes on.
+        /// The LSN at which the archived log resumes.
         first: Lsn,
     },
-    /// A record in a whole run cannot be read.
+    /// A record in an intact run cannot be decoded.
     #[error("a record in the archive is malformed")]
     Malformed,
-    /// Not all pages are the volume's own.
-    #[error("the volume still had pages at that point that only the volume has from which it began")]
+    /// At the requested LSN, the branch still depended on its origin for some pages.
+    #[error("at that point the volume still depended on its origin volume for some pages")]
     OfOrigin,
-    /// The time lies outside of what is archived.
+    /// The requested time is outside the archived range.
     #[error("the archive knows no point for that time: it has {first} to {last} (Unix time)")]
     NoSuchTime {
-        /// The first second that is known.
+        /// The earliest archived second (Unix time).
         first: u32,
-        /// The last one.
+        /// The latest archived second (Unix time).
         last: u32,
     },
 }
 
-/// See the module.
+/// A reader for the archive of a whole volume, based on the run lists of all its protection groups.
 pub struct VolumeHistory<'a> {
     about: About,
-    /// By number.
+    /// The groups, indexed by group number.
     groups: Vec<GroupHistory<'a>>,
-    /// Groups that have runs and no list. They were written, so their pages must not be taken for empty ones.
+    /// The groups that have runs but no run list. They were written, so their pages must not be treated as empty.
     unlisted: BTreeSet<PgId>,
 }
 
@@ -78,7 +76,7 @@ fn beginning_of(about: &About) -> Beginning {
     about.origin.as_ref().map_or(Beginning::Empty, |origin| Beginning::Branch(origin.lsn))
 }
 
-/// A group's newest list, and whether there is none although the group has runs.
+/// Returns a group's newest run list, and whether the list is lost (the group has runs but no list).
 async fn read_list(archive: &dyn Archive, group: Group) -> Result<(Option<List>, bool), DocumentError> {
     let folder = archive.list(&group.folder()).await?.objects;
     let list = newest_in::<List>(archive, &group, &folder).await?.map(|newest| newest.document);
@@ -89,7 +87,7 @@ async fn read_list(archive: &dyn Archive, group: Group) -> Result<(Option<List>,
 }
 
 impl<'a> VolumeHistory<'a> {
-    /// Reads what the newest lists of all groups say.
+    /// Opens a volume's archive by reading its description and the newest run list of every group.
     pub async fn open(
         archive: &'a dyn Archive,
         (cluster, volume): (ClusterId, VolumeId),
@@ -112,14 +110,14 @@ impl<'a> VolumeHistory<'a> {
         let unlisted =
             (0..).zip(&lists).filter(|(_, (_, is_lost))| *is_lost).map(|(pg, _)| PgId(pg)).collect();
         let history = |(pg, (list, _)): (u32, (Option<List>, bool))| {
-            // A group that nothing was written to has no list.
+            // A group that was never written has no run list.
             let list = list.unwrap_or_else(|| List::empty(Default::default(), Lsn::ZERO));
             GroupHistory::new(archive, group(pg), list, beginning)
         };
         Ok(VolumeHistory { about, groups: (0..).zip(lists).map(history).collect(), unlisted })
     }
 
-    /// Reads the lists of some groups again, and that of group 0, which says how far the volume is whole.
+    /// Rereads the run lists of the given groups and of group 0, whose list records how far the whole volume is archived.
     pub async fn refresh(
         &mut self,
         groups: impl IntoIterator<Item = PgId>,
@@ -143,7 +141,7 @@ impl<'a> VolumeHistory<'a> {
         Ok(())
     }
 
-    /// Has pages read with their neighbours, about `bytes` of a run with one request, and keeps what was read for a while.
+    /// Enables readahead: each request reads about `bytes` of a run, and the result is cached.
     #[must_use]
     pub fn with_readahead(mut self, bytes: u64) -> Self {
         let cache = Rc::new(ChunkCache::new(bytes));
@@ -151,7 +149,7 @@ impl<'a> VolumeHistory<'a> {
         self
     }
 
-    /// The last record of a group that is archived.
+    /// Returns the LSN of a group's last archived record.
     #[must_use]
     pub fn archived(&self, pg: PgId) -> Lsn {
         self.groups.get(pg.0 as usize).map_or(Lsn::ZERO, |group| group.list().archived)
@@ -161,13 +159,13 @@ impl<'a> VolumeHistory<'a> {
         &self.groups
     }
 
-    /// What the volume is.
+    /// Returns the volume's description.
     #[must_use]
     pub fn about(&self) -> &About {
         &self.about
     }
 
-    /// The first and the last second that are known (Unix time).
+    /// Returns the earliest and the latest second in the archived log (Unix time).
     #[must_use]
     pub fn seconds(&self) -> Option<[u32; 2]> {
         let runs = || self.groups.iter().flat_map(|group| &group.list().runs);
@@ -175,8 +173,8 @@ impl<'a> VolumeHistory<'a> {
         seconds().min().zip(seconds().max()).map(|(first, last)| [first, last])
     }
 
-    /// The point at which a second was over (Unix time, by the writer's clock). The newest one if nothing was written since; the last
-    /// one where a leap of the clock had the log pass the time several times.
+    /// Returns the LSN at which `second` ended (Unix time, by the writer's clock), or the newest LSN if nothing was written since.
+    /// If the clock jumped so that the log passed that time more than once, the last occurrence is used.
     pub async fn point_at(&self, second: u32) -> Result<Lsn, VolumeHistoryError> {
         match self.position((u64::from(second) + 1) * MICROS).await? {
             Position::At(point) | Position::AfterLast(point) => Ok(point),
@@ -184,13 +182,13 @@ impl<'a> VolumeHistory<'a> {
         }
     }
 
-    /// Fails if not every page can be had as of `point`, which is no higher than [`VolumeHistory::newest_point`].
+    /// Checks that every page can be reconstructed as of `point`, which must not exceed [`VolumeHistory::newest_point`].
     pub fn check(&self, point: Lsn) -> Result<(), VolumeHistoryError> {
         self.unlisted.iter().try_for_each(|pg| self.check_listed(*pg))?;
         Ok(self.groups.iter().try_for_each(|group| group.check(point))?)
     }
 
-    /// Fails if the list of a group is lost.
+    /// Fails if the group's run list is lost.
     fn check_listed(&self, pg: PgId) -> Result<(), ArchiveError> {
         let Some(group) = self.groups.get(pg.0 as usize).filter(|_| self.unlisted.contains(&pg)) else {
             return Ok(());
@@ -198,19 +196,19 @@ impl<'a> VolumeHistory<'a> {
         Err(ArchiveError::Missing { object: format!("{}/list-*.json", group.group().folder()) })
     }
 
-    /// A page as of `point`, which is no higher than [`VolumeHistory::newest_point`].
+    /// Reconstructs a page as of `point`, which must not exceed [`VolumeHistory::newest_point`].
     pub async fn page(&self, page: PageId, point: Lsn) -> Result<PastPage, PastError> {
         let listed = self.check_listed(self.about.geometry.pg_of(page));
         listed.map_err(|error| PastError::Read { page, point, source: ReadError::Archive(error) })?;
         match self.groups.get(self.about.geometry.pg_of(page).0 as usize) {
             Some(group) => group.page(page, point, point.min(group.list().archived)).await,
-            // Nobody has written there.
+            // The page's protection group was never written.
             None => Ok(self.groups[0].unwritten(page, point)),
         }
     }
 
-    /// The page as it was where the branch began, which has no record of it up to `point`; `None` if only the origin can tell. Not for
-    /// branches that store what they change alone: they have most pages never.
+    /// Returns the page as of the branch point, for a page that the branch has not modified up to `point`. Returns `None` if only
+    /// the origin has that version, and always for copy-on-write branches, which never log most of their pages.
     pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PastError> {
         let copies = self.about.origin.as_ref().is_some_and(|origin| origin.copying != Copying::OnWrite);
         match self.groups.get(self.about.geometry.pg_of(page).0 as usize) {

@@ -1,16 +1,16 @@
-//! What clients and members say to each other: frames of [`sextant_redo::frame`] with JSON payloads on one TCP port.
+//! The wire protocol of the metadata service: [`sextant_redo::frame`] frames with JSON payloads, on one TCP port.
 //!
 //! | kind | payload | answered by |
 //! | --- | --- | --- |
 //! | 1 | [`Request`] | kind 2: `Result<Reply, MetaError>` |
 //! | 16-31 | Raft, between members | kind 32 |
 //!
-//! Frames say what their sender's build knows ([`sextant_redo::level`]). A request that older members cannot read
-//! ([`Request::feature`]) is sent to a member only once its frames say that it knows it; a reply that older clients cannot
-//! read answers only such requests.
+//! Every frame carries its sender's feature level ([`sextant_redo::level`]). A request that older members cannot parse
+//! ([`Request::feature`]) is sent only to a member whose frames show that it supports the feature. A reply that older clients
+//! cannot parse is sent only in response to such a request.
 //!
-//! A reply carries the request id of its request; replies to one connection may come in any order. A reply that is longer
-//! than a frame comes as frames of kind 3 followed by one of kind 2, whose payloads are put together.
+//! A reply carries the id of its request, and replies on one connection may arrive in any order. A reply that exceeds the frame
+//! size is sent as frames of kind 3 followed by one of kind 2, whose payloads are concatenated.
 
 use std::net::SocketAddr;
 
@@ -28,420 +28,379 @@ use crate::{
     VolumeInfo, WriterInfo,
 };
 
-/// Frame kind of a client's request.
+/// The frame kind of a client's request.
 pub const KIND_REQUEST: u8 = 1;
-/// Frame kind of the answer, or of its last part.
+/// The frame kind of a reply, or of the last part of a long reply.
 pub const KIND_REPLY: u8 = 2;
-/// Frame kind of the parts of a long answer before the last.
+/// The frame kind of every part of a long reply except the last.
 pub const KIND_REPLY_PART: u8 = 3;
-/// Bytes of each of these parts.
+/// The size of each part of a long reply except the last.
 pub const REPLY_PART_BYTES: usize = 1 << 20;
 
-/// A client's request. All but [`Request::Hello`] are for the leader.
+/// A request to the metadata service. Only the Raft leader serves requests, unless a variant says otherwise.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum Request {
-    /// See [`crate::MetaClient::cluster`].
+    /// Reads the state of the whole cluster: [`crate::MetaClient::cluster`].
     Cluster,
-    /// See [`crate::MetaClient::register_node`].
+    /// Registers a storage node: [`crate::MetaClient::register_node`].
     RegisterNode {
-        /// Identity of the data folder.
+        /// The UUID of the node's data folder.
         uuid: String,
-        /// Zone.
+        /// The node's availability zone.
         az: AzId,
-        /// Segment service.
+        /// The address of the node's segment service.
         addr: SocketAddr,
-        /// `/metrics`.
+        /// The HTTP address that serves `/metrics`.
         http: SocketAddr,
-        /// The cluster that the folder belongs to, if any yet.
+        /// The cluster that the data folder already belongs to, if any.
         cluster: Option<ClusterId>,
-        /// Drawn at random by the process when it started.
+        /// A random ID that the process chose at startup.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         process: Option<u64>,
     },
-    /// See [`crate::MetaClient::heartbeat`].
+    /// Reports that a storage node is alive: [`crate::MetaClient::heartbeat`].
     Heartbeat {
-        /// The sender.
         node: NodeId,
-        /// The process, and the address that it registered.
+        /// The sender's process ID, and the address that it registered.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         process: Option<(u64, SocketAddr)>,
     },
-    /// See [`crate::MetaClient::create_volume`].
+    /// Creates a volume: [`crate::MetaClient::create_volume`].
     CreateVolume {
-        /// Unique name.
+        /// The volume's unique name.
         name: String,
-        /// Page spread.
+        /// How pages are distributed over protection groups.
         geometry: Geometry,
-        /// What its segments are; left out for full ones, as it was before there were others.
+        /// The kinds of segments. Omitted if all are full segments, to match the original encoding.
         #[serde(default, skip_serializing_if = "Segments::is_full")]
         segments: Segments,
     },
-    /// See [`crate::MetaClient::volume`].
+    /// Looks up a volume by name: [`crate::MetaClient::volume`].
     Volume {
-        /// Unique name.
         name: String,
     },
-    /// See [`crate::MetaClient::acquire_writer`].
+    /// Acquires a volume's writer lease: [`crate::MetaClient::acquire_writer`].
     Acquire {
-        /// The volume.
         volume: VolumeId,
-        /// The engine's name.
+        /// The engine's instance name.
         instance: String,
-        /// SQL front.
+        /// The address at which the engine accepts SQL connections.
         advertise: String,
-        /// `/metrics`.
+        /// The HTTP address that serves `/metrics`.
         http: String,
     },
-    /// See [`crate::MetaClient::renew`].
+    /// Renews a writer lease: [`crate::MetaClient::renew`].
     Renew {
-        /// The volume.
         volume: VolumeId,
-        /// The engine's name.
+        /// The engine's instance name.
         instance: String,
-        /// As granted.
+        /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
     },
-    /// See [`crate::MetaClient::release`] and [`crate::MetaClient::hand_over`].
+    /// Releases a writer lease: [`crate::MetaClient::release`] and [`crate::MetaClient::hand_over`].
     Release {
-        /// The volume.
         volume: VolumeId,
-        /// The engine's name.
+        /// The engine's instance name.
         instance: String,
-        /// As granted.
+        /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
-        /// Who is to write next.
+        /// The instance that should become the next writer.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         successor: Option<String>,
     },
-    /// See [`crate::MetaClient::drop_volume`].
+    /// Drops a volume: [`crate::MetaClient::drop_volume`].
     DropVolume {
-        /// The volume.
         volume: VolumeId,
     },
-    /// See [`crate::MetaClient::dropped`].
+    /// Checks which of some volumes were dropped: [`crate::MetaClient::dropped`].
     Dropped {
         /// The cluster that the caller belongs to.
         cluster: ClusterId,
-        /// Which are asked about.
+        /// The volumes to check.
         volumes: Vec<VolumeId>,
     },
-    /// See [`crate::MetaClient::copy_gone`].
+    /// Reports that a former member of a protection group has deleted its segment: [`crate::MetaClient::copy_gone`].
     CopyGone {
-        /// The volume.
         volume: VolumeId,
-        /// The group.
         pg: PgId,
-        /// Its membership epoch as the node knows it.
+        /// The group's membership epoch as known to the node.
         membership: MembershipEpoch,
-        /// The node.
         node: NodeId,
     },
-    /// See [`crate::MetaClient::add_pg`].
+    /// Adds a protection group and returns the whole volume: [`crate::MetaClient::add_pg`].
     AddPg {
-        /// The volume.
         volume: VolumeId,
-        /// As granted.
+        /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
-        /// The group wanted.
+        /// The protection group to add.
         pg: PgId,
     },
-    /// See [`crate::MetaClient::mark_created`].
+    /// Records that segments have been created: [`crate::MetaClient::mark_created`].
     MarkCreated {
-        /// The volume.
         volume: VolumeId,
-        /// As granted.
+        /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
-        /// The group.
         pg: PgId,
-        /// Its membership epoch under which they were made.
+        /// The membership epoch under which the segments were created.
         membership: MembershipEpoch,
-        /// Members whose segment exists.
+        /// The members whose segment now exists.
         nodes: Vec<NodeId>,
     },
-    /// See [`crate::MetaClient::add_group`].
+    /// Adds a protection group and returns only that group: [`crate::MetaClient::add_group`].
     AddGroup {
-        /// The volume.
         volume: VolumeId,
-        /// As granted.
+        /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
-        /// The group wanted.
+        /// The protection group to add.
         pg: PgId,
     },
-    /// See [`crate::MetaClient::mark_copy`].
+    /// Records that one segment has been created: [`crate::MetaClient::mark_copy`].
     MarkCopy {
-        /// The volume.
         volume: VolumeId,
-        /// As granted.
+        /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
-        /// The group.
         pg: PgId,
-        /// Its membership epoch under which the segment was made.
+        /// The membership epoch under which the segment was created.
         membership: MembershipEpoch,
-        /// The member whose segment exists.
+        /// The member whose segment now exists.
         node: NodeId,
     },
-    /// See [`crate::MetaClient::successor`].
+    /// Returns the node that would replace a member: [`crate::MetaClient::successor`].
     Successor {
-        /// The volume.
         volume: VolumeId,
-        /// The group.
         pg: PgId,
         /// The member that would be replaced.
         old: NodeId,
     },
-    /// See [`crate::MetaClient::begin_replacement`].
+    /// Starts replacing a member of a protection group: [`crate::MetaClient::begin_replacement`].
     BeginReplacement {
-        /// The volume.
         volume: VolumeId,
-        /// The group.
         pg: PgId,
-        /// Its membership epoch as the caller knows it.
+        /// The group's membership epoch as known to the caller.
         membership: MembershipEpoch,
         /// The member to be replaced.
         old: NodeId,
     },
-    /// See [`crate::MetaClient::mark_hydrated`].
+    /// Records that a replacement segment has caught up: [`crate::MetaClient::mark_hydrated`].
     MarkHydrated {
-        /// The volume.
         volume: VolumeId,
-        /// As granted.
+        /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
-        /// The group.
         pg: PgId,
-        /// The successor.
+        /// The node that holds the replacement segment.
         new: NodeId,
     },
-    /// See [`crate::MetaClient::finish_replacement`].
+    /// Completes a replacement: [`crate::MetaClient::finish_replacement`].
     FinishReplacement {
-        /// The volume.
         volume: VolumeId,
-        /// The group.
         pg: PgId,
-        /// Its membership epoch as the caller knows it.
+        /// The group's membership epoch as known to the caller.
         membership: MembershipEpoch,
-        /// Who leaves.
+        /// The replaced member, which leaves the group.
         old: NodeId,
-        /// Who stays.
+        /// The replacement, which stays in the group.
         new: NodeId,
     },
-    /// See [`crate::MetaClient::revert_replacement`].
+    /// Cancels a replacement: [`crate::MetaClient::revert_replacement`].
     RevertReplacement {
-        /// The volume.
         volume: VolumeId,
-        /// The group.
         pg: PgId,
-        /// Its membership epoch as the caller knows it.
+        /// The group's membership epoch as known to the caller.
         membership: MembershipEpoch,
-        /// Who stays.
+        /// The original member, which stays in the group.
         old: NodeId,
-        /// Who leaves.
+        /// The replacement, which leaves the group.
         new: NodeId,
     },
-    /// A member tells the group which data folder it runs on, so that a wiped one is recognised.
+    /// Records which data folder a metadata member runs on, so that a wiped folder is detected.
     JoinMember {
-        /// Member id.
+        /// The member's Raft ID.
         id: u64,
-        /// Identity of its data folder.
+        /// The UUID of the member's data folder.
         uuid: String,
     },
-    /// A member asks another one, before it starts, what that one knows. Answered by any member at any time, so clients ask
-    /// it, too, to learn what a member's build knows.
+    /// Fetches a member's local view of the group. A starting member sends it to its peers. Any member answers at any time, so
+    /// clients also use it to learn a member's feature level.
     Hello {
-        /// The asking member; 0 for a client.
+        /// The ID of the requesting member, or 0 for a client.
         from: u64,
     },
-    /// See [`crate::MetaClient::members_known`].
+    /// Confirms that the writer knows a protection group's current members: [`crate::MetaClient::members_known`].
     MembersKnown {
-        /// The volume.
         volume: VolumeId,
-        /// As granted.
+        /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
-        /// The group.
         pg: PgId,
-        /// Its membership epoch, recorded at a write quorum.
+        /// The group's membership epoch, which a write quorum has recorded.
         membership: MembershipEpoch,
     },
-    /// See [`crate::MetaClient::adopt`].
+    /// Raises the cluster's feature level: [`crate::MetaClient::adopt`].
     Adopt {
-        /// The level that knows the feature.
+        /// The feature level that introduces the feature.
         level: Level,
     },
-    /// A member whose file lacks a part of the group's history asks another one for its state. Answered by any member.
+    /// Fetches a copy of a member's state, for a member whose file lacks part of the Raft log. Any member answers.
     State,
-    /// See [`crate::MetaClient::events`].
+    /// Reads the cluster's event history: [`crate::MetaClient::events`].
     Events,
-    /// See [`crate::MetaClient::attend`].
+    /// Offers an engine as a candidate to become a volume's writer: [`crate::MetaClient::attend`].
     Attend(Candidate),
-    /// See [`crate::MetaClient::switch_over`].
+    /// Requests a switchover to another writer: [`crate::MetaClient::switch_over`].
     SwitchOver {
-        /// The volume.
         volume: VolumeId,
-        /// Who is to write; the best of those that attend where nobody is named.
+        /// The instance that should become the writer; `None` selects the best waiting candidate.
         to: Option<String>,
-        /// Also if the writer does not answer.
+        /// Whether to switch over even if the current writer does not respond.
         force: bool,
-        /// Only tell what would be done.
+        /// Whether to only report what would be done.
         dry_run: bool,
     },
-    /// See [`crate::MetaClient::engines`].
+    /// Lists a volume's engines: [`crate::MetaClient::engines`].
     Engines {
         /// The volume's name.
         volume: String,
         /// The newest volume epoch that the caller knows.
         known: Option<VolumeEpoch>,
     },
-    /// See [`crate::MetaClient::note`].
+    /// Appends records to the audit trail: [`crate::MetaClient::note`].
     Audited {
-        /// What was noticed.
         records: Vec<AuditRecord>,
     },
-    /// See [`crate::MetaClient::audit`].
+    /// Reads the audit trail: [`crate::MetaClient::audit`].
     AuditTrail,
-    /// A request that the audit trail is to name an operator with.
+    /// Wraps a request with the name of the operator that the audit trail should record for it.
     By {
-        /// Who wants it, as the operator's program says.
+        /// The operator's name, as reported by the client program.
         who: String,
-        /// What is wanted.
+        /// The wrapped request.
         request: Box<Request>,
     },
-    /// See [`crate::MetaClient::node_encrypts`].
+    /// Reports that a storage node encrypts its data: [`crate::MetaClient::node_encrypts`].
     NodeEncrypts {
-        /// The node.
         node: NodeId,
     },
-    /// See [`crate::MetaClient::create_encrypted_volume`].
+    /// Creates an encrypted volume: [`crate::MetaClient::create_encrypted_volume`].
     CreateEncrypted {
-        /// Unique name.
+        /// The volume's unique name.
         name: String,
-        /// Page spread.
+        /// How pages are distributed over protection groups.
         geometry: Geometry,
-        /// What its segments are.
+        /// Whether all segments are full segments, or some store only the log.
         segments: Segments,
     },
-    /// See [`crate::MetaClient::encrypt_volume`].
+    /// Restricts an existing volume to storage nodes that encrypt: [`crate::MetaClient::encrypt_volume`].
     EncryptVolume {
-        /// The volume.
         volume: VolumeId,
     },
-    /// See [`crate::MetaClient::create_branch`].
+    /// Creates a branch of a volume: [`crate::MetaClient::create_branch`].
     CreateBranch {
-        /// Unique name.
+        /// The branch's unique name.
         name: String,
-        /// Page spread.
+        /// How pages are distributed over protection groups.
         geometry: Geometry,
-        /// What its segments are.
+        /// Whether all segments are full segments, or some store only the log.
         segments: Segments,
-        /// Where it begins.
+        /// The volume and LSN that the branch starts from.
         origin: Origin,
-        /// It is kept on storage nodes that encrypt.
+        /// Whether the branch must be stored on storage nodes that encrypt.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         encrypted: bool,
     },
-    /// See [`crate::MetaClient::forget_origin`].
+    /// Records that a branch has copied all pages from its origin: [`crate::MetaClient::forget_origin`].
     ForgetOrigin {
-        /// The volume.
         volume: VolumeId,
-        /// As granted.
+        /// The volume epoch granted to the writer.
         epoch: VolumeEpoch,
     },
-    /// See [`crate::MetaClient::create_follower`].
+    /// Creates a cross-region replica of a volume: [`crate::MetaClient::create_follower`].
     CreateFollower {
-        /// Unique name.
+        /// The replica volume's unique name.
         name: String,
-        /// Page spread.
+        /// How pages are distributed over protection groups.
         geometry: Geometry,
-        /// What its segments are.
+        /// Whether all segments are full segments, or some store only the log.
         segments: Segments,
-        /// The volume that it is a copy of.
+        /// The upstream volume to replicate.
         follows: Upstream,
-        /// It is kept on storage nodes that encrypt.
+        /// Whether the volume must be stored on storage nodes that encrypt.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         encrypted: bool,
     },
-    /// See [`crate::MetaClient::change_region`].
+    /// Changes a volume's cross-region replication state: [`crate::MetaClient::change_region`].
     Region {
-        /// The volume.
         volume: VolumeId,
-        /// How.
         change: RegionChange,
     },
-    /// See [`crate::MetaClient::exchange_names`].
+    /// Swaps the names of two volumes: [`crate::MetaClient::exchange_names`].
     ExchangeNames {
-        /// A volume, and its newest epoch.
+        /// The first volume and its current epoch.
         a: (VolumeId, VolumeEpoch),
-        /// The other one.
+        /// The second volume and its current epoch.
         b: (VolumeId, VolumeEpoch),
     },
-    /// See [`crate::MetaClient::drain_node`].
+    /// Starts or stops draining a storage node: [`crate::MetaClient::drain_node`].
     DrainNode {
-        /// The node.
         node: NodeId,
-        /// No new copies; else it takes them again.
+        /// True to place no new segments on the node; false to allow them again.
         drains: bool,
     },
-    /// See [`crate::MetaClient::remove_node`].
+    /// Removes a storage node from the cluster: [`crate::MetaClient::remove_node`].
     RemoveNode {
-        /// The node.
         node: NodeId,
     },
-    /// A storage node tells how full its disk is.
+    /// Reports a storage node's disk usage.
     Room {
-        /// The node.
         node: NodeId,
-        /// Its disk.
+        /// The node's disk usage.
         room: Room,
     },
-    /// See [`crate::MetaClient::places`].
+    /// Reads the disk usage of the storage nodes: [`crate::MetaClient::places`].
     Places,
-    /// See [`crate::MetaClient::require_zones`].
+    /// Sets the minimum number of zones for new protection groups: [`crate::MetaClient::require_zones`].
     RequireZones {
-        /// So many there must be.
+        /// The minimum number of zones.
         zones: u8,
     },
-    /// See [`crate::MetaClient::volume_paused`].
+    /// Records that a volume's engine has auto-paused: [`crate::MetaClient::volume_paused`].
     VolumePaused {
-        /// Volume.
         volume: VolumeId,
-        /// As it was granted.
+        /// The paused writer, as recorded when its lease was granted.
         writer: WriterInfo,
     },
-    /// See [`crate::MetaClient::maintain`].
+    /// Starts or ends a storage node's maintenance window: [`crate::MetaClient::maintain`].
     Maintain {
-        /// The node.
         node: NodeId,
-        /// For so many seconds; `None` ends it.
+        /// The length of the window in seconds; `None` ends it.
         for_s: Option<u64>,
     },
-    /// See [`crate::MetaClient::change_members`].
+    /// Adds or removes a metadata member: [`crate::MetaClient::change_members`].
     ChangeMembers {
-        /// What is wanted.
         change: MemberChange,
-        /// Only tell what it would mean.
+        /// Whether to only report the effect of the change.
         dry_run: bool,
     },
-    /// See [`crate::MetaClient::writer_commits`].
+    /// Reports that a volume's writer is still committing: [`crate::MetaClient::writer_commits`].
     WriterCommits {
-        /// The volume.
         volume: VolumeId,
         /// The writer's epoch.
         epoch: VolumeEpoch,
         /// How long ago the node saw the durable point rise, in milliseconds.
         age_ms: u64,
     },
-    /// A member tells the group that it is reached at another address.
+    /// Reports that a metadata member has a new address.
     MemberMoved {
-        /// Member id.
+        /// The member's Raft ID.
         id: u64,
-        /// Identity of its data folder.
+        /// The UUID of the member's data folder.
         uuid: String,
-        /// Where it answers.
+        /// The member's new address.
         addr: SocketAddr,
     },
 }
 
 impl Request {
-    /// What a member must know to read this; `None`: every member reads it.
+    /// Returns the feature that a member must support to parse this request, or `None` if every member can parse it.
     #[must_use]
     pub fn feature(&self) -> Option<Feature> {
         match self {
@@ -480,7 +439,7 @@ impl Request {
         }
     }
 
-    /// The same request as every member reads it, if there is such a form.
+    /// Returns an equivalent request that members of every build can parse, if there is one.
     #[must_use]
     pub fn without_features(&self) -> Option<Request> {
         let mut plain = match *self {
@@ -500,126 +459,126 @@ impl Request {
     }
 }
 
-/// A successful answer.
+/// A successful reply from the metadata service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Reply {
-    /// To [`Request::Cluster`].
+    /// The reply to [`Request::Cluster`].
     Cluster(ClusterView),
-    /// To [`Request::RegisterNode`].
+    /// The reply to [`Request::RegisterNode`].
     Node {
-        /// The cluster.
         cluster: ClusterId,
-        /// The node's id.
+        /// The ID assigned to the node.
         node: NodeId,
     },
-    /// To [`Request::CreateVolume`], [`Request::CreateEncrypted`], [`Request::EncryptVolume`], [`Request::CreateBranch`],
-    /// [`Request::CreateFollower`], [`Request::Region`], [`Request::ForgetOrigin`], [`Request::Volume`], [`Request::AddPg`], [`Request::MarkCreated`] and the steps of a replacement.
+    /// The reply to [`Request::CreateVolume`], [`Request::CreateEncrypted`], [`Request::EncryptVolume`],
+    /// [`Request::CreateBranch`], [`Request::CreateFollower`], [`Request::Region`], [`Request::ForgetOrigin`],
+    /// [`Request::Volume`], [`Request::AddPg`], [`Request::MarkCreated`] and the steps of a replacement.
     Volume(VolumeInfo),
-    /// To [`Request::Acquire`].
+    /// The reply to [`Request::Acquire`].
     Grant(Grant),
-    /// To [`Request::Renew`].
+    /// The reply to [`Request::Renew`].
     Renewed {
-        /// Full length again.
+        /// The full duration of the renewed lease.
         lease_ms: u64,
-        /// To whom the writer is to hand the volume over. Only for those that know [`Feature::Attend`].
+        /// The instance to which the writer should hand the volume over. Sent only to writers that support [`Feature::Attend`].
         #[serde(default, skip_serializing_if = "Option::is_none")]
         successor: Option<String>,
     },
-    /// To [`Request::Heartbeat`], [`Request::Release`], [`Request::DropVolume`], [`Request::CopyGone`],
-    /// [`Request::JoinMember`], [`Request::NodeEncrypts`], [`Request::ExchangeNames`],
-    /// [`Request::DrainNode`], [`Request::RemoveNode`], [`Request::MemberMoved`], [`Request::Maintain`], [`Request::Room`],
-    /// [`Request::RequireZones`], [`Request::VolumePaused`].
+    /// The empty reply to [`Request::Heartbeat`], [`Request::Release`], [`Request::DropVolume`], [`Request::CopyGone`],
+    /// [`Request::JoinMember`], [`Request::NodeEncrypts`], [`Request::ExchangeNames`], [`Request::DrainNode`],
+    /// [`Request::RemoveNode`], [`Request::MemberMoved`], [`Request::Maintain`], [`Request::Room`], [`Request::RequireZones`] and
+    /// [`Request::VolumePaused`].
     Done,
-    /// To [`Request::Dropped`]: those that were.
+    /// The reply to [`Request::Dropped`]: the volumes that were dropped.
     Dropped(Vec<VolumeId>),
-    /// To [`Request::Successor`].
+    /// The reply to [`Request::Successor`].
     Successor {
-        /// Who would succeed.
+        /// The node that would be chosen as the replacement.
         new: NodeId,
     },
-    /// To a [`Request::Heartbeat`] that names its process.
+    /// The reply to a [`Request::Heartbeat`] that includes a process ID.
     Heard {
-        /// Where another process is that wanted to serve as the same node lately, and was refused or waits.
+        /// The address of another process that recently tried to register as the same node, and was rejected or is waiting.
         rival: Option<SocketAddr>,
     },
-    /// To [`Request::Hello`].
+    /// The reply to [`Request::Hello`].
     Hello(Hello),
-    /// To [`Request::Adopt`]: the cluster's level now.
+    /// The reply to [`Request::Adopt`]: the cluster's current feature level.
     Level(Level),
-    /// To [`Request::State`].
+    /// The reply to [`Request::State`].
     State(StateCopy),
-    /// To [`Request::Events`]: the oldest first.
+    /// The reply to [`Request::Events`], oldest event first.
     Events(Vec<Event>),
-    /// To [`Request::Attend`].
+    /// The reply to [`Request::Attend`].
     Attended(Attended),
-    /// To [`Request::SwitchOver`].
+    /// The reply to [`Request::SwitchOver`].
     Switchover(Switchover),
-    /// To [`Request::Engines`].
+    /// The reply to [`Request::Engines`].
     Engines(Engines),
-    /// To [`Request::AuditTrail`]: the oldest first.
+    /// The reply to [`Request::AuditTrail`], oldest record first.
     AuditTrail(Vec<AuditRecord>),
-    /// To [`Request::ChangeMembers`].
+    /// The reply to [`Request::ChangeMembers`].
     Members(MembersPlan),
-    /// To [`Request::Places`].
+    /// The reply to [`Request::Places`].
     Places(Vec<Place>),
-    /// To [`Request::AddGroup`].
+    /// The reply to [`Request::AddGroup`].
     Group(PgInfo),
-    /// Any reply with volumes, for clients that know [`Feature::HeavyLoad`].
+    /// A compact encoding of any reply that contains volumes, for clients that support [`Feature::HeavyLoad`].
     Packed {
-        /// The reply, whose volumes have no groups.
+        /// The reply, with the protection groups removed from its volumes.
         reply: Box<Reply>,
-        /// The groups of each of them.
+        /// The packed protection groups of each volume in `reply`.
         groups: Vec<PackedGroups>,
     },
-    /// To [`Request::WriterCommits`].
+    /// The reply to [`Request::WriterCommits`].
     ReportAgain {
         /// The next report is useful after this many milliseconds.
         after_ms: u64,
     },
 }
 
-/// The state of one member at some point of the log.
+/// A snapshot of one member's state machine at some position in the Raft log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StateCopy {
-    /// Log index of the last entry in it.
+    /// The Raft log index of the last entry that the snapshot includes.
     pub end: u64,
-    /// The same, and the group's members then, as the Raft library writes them.
+    /// The Raft library's snapshot metadata: the last log entry and the membership at that entry.
     pub meta: serde_json::Value,
-    /// Everything that the group had agreed on.
+    /// The replicated state.
     pub state: MetaState,
 }
 
-/// What a member knows about its group, from its own disk: not linearizable.
+/// A member's local view of the metadata group, read from its own disk and therefore not linearizable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hello {
-    /// The answering member.
+    /// The ID of the responding member.
     pub id: u64,
-    /// The cluster, once known.
+    /// The cluster's ID, once known.
     pub cluster: Option<ClusterId>,
-    /// Whether it has any Raft history (a vote or an entry).
+    /// Whether the responding member has any Raft state (a vote or a log entry).
     pub has_history: bool,
-    /// The data folder on record for the asking member.
+    /// The data folder UUID on record for the requesting member.
     pub your_uuid: Option<String>,
-    /// The answering process; left out by builds that do not know [`Feature::NodeProcess`].
+    /// The responding process's ID; omitted by builds without [`Feature::NodeProcess`].
     #[serde(default)]
     pub process: Option<u64>,
-    /// Where the answering member's configuration says that the asking one is reached.
+    /// The requesting member's address according to the responding member's configuration.
     #[serde(default)]
     pub your_addr: Option<SocketAddr>,
-    /// Who leads, as the answering member believes.
+    /// The member that the responder believes to be the leader.
     #[serde(default)]
     pub leader: Option<u64>,
-    /// Why the answering member takes no part in the group although it runs.
+    /// The reason why the responding member is running but not participating in the group, if so.
     #[serde(default)]
     pub problem: Option<String>,
-    /// The answering member's own data folder; left out by builds that do not know [`Feature::MetaMembers`].
+    /// The responding member's data folder UUID; omitted by builds without [`Feature::MetaMembers`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uuid: Option<String>,
-    /// The asking member was removed from the group.
+    /// Whether the requesting member was removed from the group.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub you_left: bool,
-    /// Where the members are, as the answering one knows.
+    /// The members' addresses as known to the responding member.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<SocketAddr>,
 }

@@ -1,11 +1,12 @@
-//! [`MetaClient`]: what the other rooms call. Finds the leader, follows it when it moves, and gives up at a deadline.
+//! [`MetaClient`], the client of the metadata service. It finds the Raft leader, follows leader changes, and gives up at a
+//! deadline.
 //!
-//! Every call may be repeated without harm, so the client repeats one whose outcome it does not know (a broken
-//! connection, [`MetaError::Unavailable`]) until [`CALL_DEADLINE`]. Errors about which the caller must decide
-//! ([`MetaError::LeaseHeld`], [`MetaError::NotEnoughNodes`], [`MetaError::Fenced`] ...) come back at once.
+//! Every call is idempotent, so the client retries a call whose outcome is unknown (a broken connection,
+//! [`MetaError::Unavailable`]) until [`CALL_DEADLINE`]. Errors that the caller must handle, such as [`MetaError::LeaseHeld`],
+//! [`MetaError::NotEnoughNodes`] and [`MetaError::Fenced`], are returned immediately.
 //!
-//! Calls run side by side: each takes an idle connection to the leader or opens one, so a heartbeat never waits behind
-//! a slow creation.
+//! Calls run concurrently: each takes an idle connection to the leader or opens a new one, so a heartbeat never waits for a slow
+//! request.
 
 mod audit;
 mod branches;
@@ -34,11 +35,11 @@ use crate::process::process_id;
 use crate::{ClusterView, Event, Grant, MetaError, Renewal, Result, VolumeInfo};
 use pool::{Attempt, Overdue, Pool, Registered};
 
-/// How long a call tries before it gives up with [`MetaError::Unavailable`]: several elections of a healthy group.
+/// How long a call is retried before it fails with [`MetaError::Unavailable`]. This is long enough for several leader elections.
 pub const CALL_DEADLINE: Duration = Duration::from_secs(10);
-/// How long one attempt at one member may take, where nothing else is said.
+/// The default timeout for one attempt at one member.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(3);
-/// First and longest pause between attempts.
+/// The initial and the maximum backoff between attempts.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(250));
 
 /// A client of the metadata group. Cheap to clone; clones share connections and the known leader.
@@ -47,12 +48,13 @@ pub struct MetaClient {
     pool: Arc<Pool>,
     deadline: Duration,
     attempt: Duration,
-    /// For whom it speaks.
+    /// The operator name that the audit trail records for this client's changes.
     operator: Option<Arc<str>>,
 }
 
 impl MetaClient {
-    /// A client of the group with these members; one address is enough, all are better. Connects when first used.
+    /// Creates a client for the group with these member addresses. One address is enough, but all are better. It connects on first
+    /// use.
     #[must_use]
     pub fn new(addrs: Vec<SocketAddr>) -> MetaClient {
         MetaClient {
@@ -63,26 +65,26 @@ impl MetaClient {
         }
     }
 
-    /// A client of the same group with connections of its own. A connection is served by the runtime that opened it, so a thread
-    /// that must not wait for other threads needs one.
+    /// Returns a client of the same group with its own connections. A connection is driven by the runtime that opened it, so a
+    /// thread that must not wait for other threads needs a detached client.
     #[must_use]
     pub fn detached(&self) -> MetaClient {
         MetaClient { pool: Arc::new(self.pool.detached()), ..self.clone() }
     }
 
-    /// The same client with another limit for each call.
+    /// Returns a clone of this client with a different deadline for each call.
     #[must_use]
     pub fn with_deadline(&self, deadline: Duration) -> MetaClient {
         MetaClient { deadline, ..self.clone() }
     }
 
-    /// The same client, which gives each member so long to answer before it asks another one.
+    /// Returns a clone of this client that waits `attempt` for each member before trying another one.
     #[must_use]
     pub fn with_attempts_of(&self, attempt: Duration) -> MetaClient {
         MetaClient { attempt, ..self.clone() }
     }
 
-    /// Everything the group knows. Linearizable.
+    /// Returns the state of the whole cluster. The read is linearizable.
     pub async fn cluster(&self) -> Result<ClusterView> {
         match self.call(&Request::Cluster).await? {
             Reply::Cluster(view) => {
@@ -93,8 +95,8 @@ impl MetaClient {
         }
     }
 
-    /// What happened in the cluster, the oldest first, as far as the group remembers. [`MetaError::NotKnownYet`] from a leader
-    /// whose build keeps no history.
+    /// Returns the retained cluster events, oldest first. Fails with [`MetaError::NotKnownYet`] if the leader's build does not
+    /// record events.
     pub async fn events(&self) -> Result<Vec<Event>> {
         match self.call(&Request::Events).await? {
             Reply::Events(events) => Ok(events),
@@ -102,9 +104,9 @@ impl MetaClient {
         }
     }
 
-    /// Takes `feature` into use for the whole cluster: once this has succeeded, any process may store it and send it to any
-    /// other, for good, and builds that do not know it are refused. [`MetaError::NotKnownYet`] names a process whose build does
-    /// not know it or that is silent; until then, go on without.
+    /// Enables `feature` for the whole cluster, irreversibly. After success, any process may use the feature in stored data and
+    /// messages, and builds without it are rejected. [`MetaError::NotKnownYet`] names a process that lacks the feature or is
+    /// unresponsive; the caller must then continue without the feature.
     pub async fn adopt(&self, feature: Feature) -> Result<()> {
         if self.knows(feature) {
             return Ok(());
@@ -118,13 +120,13 @@ impl MetaClient {
         }
     }
 
-    /// The cluster's level, as [`MetaClient::adopt`] and [`MetaClient::cluster`] heard it last. It only grows.
+    /// Returns the cluster's feature level as last seen by [`MetaClient::adopt`] or [`MetaClient::cluster`]. It never decreases.
     #[must_use]
     pub fn cluster_level(&self) -> Level {
         Level(self.pool.cluster_level.load(Ordering::Relaxed))
     }
 
-    /// Whether `feature` is in use: see [`MetaClient::adopt`].
+    /// Whether `feature` is known to be enabled in the cluster: see [`MetaClient::adopt`].
     #[must_use]
     pub fn knows(&self, feature: Feature) -> bool {
         self.cluster_level().knows(feature)
@@ -134,9 +136,9 @@ impl MetaClient {
         self.pool.cluster_level.fetch_max(level.0, Ordering::Relaxed);
     }
 
-    /// Registers a storage node, or updates the addresses of a known one. The uuid is the identity: asking again gives
-    /// the same id. [`MetaError::WrongCluster`] when `cluster` names another one; [`MetaError::Refused`] when a known
-    /// node says it has moved to another zone.
+    /// Registers a storage node, or updates the addresses of a known one. The node is identified by `uuid`, so a repeated call
+    /// returns the same ID. Fails with [`MetaError::WrongCluster`] if `cluster` is a different cluster, and with
+    /// [`MetaError::Refused`] if a known node reports a different zone.
     pub async fn register_node(
         &self,
         uuid: &str,
@@ -156,8 +158,9 @@ impl MetaClient {
         }
     }
 
-    /// Says that a storage node lives; to be sent about twice a second. [`MetaError::UnknownNode`]: register again.
-    /// [`MetaError::Refused`]: another process serves as this node now, or the build is too old for the cluster; stop.
+    /// Reports that a storage node is alive; call it about twice a second. After [`MetaError::UnknownNode`], the node must
+    /// register again. After [`MetaError::Refused`] it must stop: another process now serves as this node, or the build is too old
+    /// for the cluster.
     pub async fn heartbeat(&self, node: NodeId) -> Result<()> {
         let process = self.registered().get(&node).map(|ours| (process_id(), ours.addr));
         match self.call(&Request::Heartbeat { node, process }).await? {
@@ -175,7 +178,7 @@ impl MetaClient {
         let mut registered = self.registered();
         let Some(ours) = registered.get_mut(&node) else { return };
         if let Some(rival) = rival.filter(|rival| ours.rival != Some(*rival)) {
-            tracing::warn!(%node, %rival, "another process has a copy of this storage node's data folder and wanted its place; it \
+            tracing::warn!(%node, %rival, "another process has a copy of this storage node's data folder and tried to register as this node; it \
                 was refused. Stop it, or give it an empty folder");
         }
         ours.rival = rival;
@@ -185,8 +188,8 @@ impl MetaClient {
         self.pool.registered.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Creates a volume with its first protection group on six living nodes, two in each zone; the volume of that name
-    /// when there is one already (whatever its geometry and segments). [`MetaError::NotEnoughNodes`] until six nodes live.
+    /// Creates a volume with its first protection group on six live nodes, two in each zone. If a volume of that name exists,
+    /// returns it, whatever its geometry and segments. Fails with [`MetaError::NotEnoughNodes`] until six nodes are alive.
     pub async fn create_volume(
         &self,
         name: &str,
@@ -197,8 +200,9 @@ impl MetaClient {
         self.volume_reply(&request).await.map(|volume| self.named(volume))
     }
 
-    /// The same on storage nodes that encrypt their disks, where all later copies will lie, too. [`MetaError::Refused`] when there is
-    /// a volume of that name that is not encrypted; [`MetaError::NotKnownYet`] while an older build is part of the cluster.
+    /// Like [`MetaClient::create_volume`], but places all present and future segments on storage nodes that encrypt their disks.
+    /// Fails with [`MetaError::Refused`] if an unencrypted volume has that name, and with [`MetaError::NotKnownYet`] while the
+    /// cluster contains an older build.
     pub async fn create_encrypted_volume(
         &self,
         name: &str,
@@ -209,45 +213,47 @@ impl MetaClient {
         self.volume_reply(&request).await.map(|volume| self.named(volume))
     }
 
-    /// Keeps a volume on storage nodes that encrypt from now on. [`MetaError::Refused`] names those that do not and have copies.
+    /// Restricts a volume to storage nodes that encrypt, from now on. [`MetaError::Refused`] names the nodes that hold segments of
+    /// the volume and do not encrypt.
     pub async fn encrypt_volume(&self, volume: VolumeId) -> Result<VolumeInfo> {
         self.volume_reply(&Request::EncryptVolume { volume }).await
     }
 
-    /// Says that a storage node encrypts all that it writes. [`MetaError::NotKnownYet`] while an older build is part of the cluster:
-    /// then it counts as one that does not.
+    /// Reports that a storage node encrypts everything that it writes. Fails with [`MetaError::NotKnownYet`] while the cluster
+    /// contains an older build; the node then counts as unencrypted.
     pub async fn node_encrypts(&self, node: NodeId) -> Result<()> {
         self.done(&Request::NodeEncrypts { node }).await
     }
 
-    /// The volume as it is now. Linearizable.
+    /// Returns the current state of the named volume. The read is linearizable.
     pub async fn volume(&self, name: &str) -> Result<VolumeInfo> {
         let request = Request::Volume { name: name.to_owned() };
         self.volume_reply(&request).await.map(|volume| self.named(volume))
     }
 
-    /// Notes by which name a volume was found.
+    /// Remembers the name under which a volume was looked up.
     fn named(&self, volume: VolumeInfo) -> VolumeInfo {
         self.pool.names().insert(volume.id, volume.name.clone());
         volume
     }
 
-    /// Takes a grant, unless the volume has exchanged names since it was found by its own: then another one is wanted.
+    /// Accepts a writer grant, unless the volume's name was swapped since it was looked up. In that case the caller wants a
+    /// different volume, so the lease is released.
     async fn accept(&self, instance: &str, grant: Grant) -> Result<Grant> {
         let (id, now) = (grant.volume.id, &grant.volume.name);
         let Some(name) = self.pool.names().get(&id).filter(|name| *name != now).cloned() else {
             return Ok(grant);
         };
         if let Err(error) = self.release(id, instance, grant.epoch).await {
-            tracing::debug!(volume = %id, %error, "the lease of a volume that is not wanted lapses by itself");
+            tracing::debug!(volume = %id, %error, "could not release the lease of a renamed volume; it will expire");
         }
         Err(MetaError::refused(format!("the name \"{name}\" has gone to another volume; look it up again")))
     }
 
-    /// Asks for the right to write: the next volume epoch, durable before the answer. [`MetaError::LeaseHeld`] while
-    /// another instance's lease runs. The instance that holds the lease gets a newer epoch too, so an engine that was
-    /// killed and restarted under its name waits for nothing, and a repeated call supersedes the first. [`MetaError::Refused`] when this
-    /// client has found the volume by a name that is another volume's by now.
+    /// Acquires the writer lease and the next volume epoch, which is durable before the reply. Fails with [`MetaError::LeaseHeld`]
+    /// while another instance holds the lease. The current holder gets a new epoch immediately, so an engine that restarts under
+    /// the same name does not wait, and a repeated call supersedes the first. Fails with [`MetaError::Refused`] if this client
+    /// looked the volume up by a name that now belongs to another volume.
     pub async fn acquire_writer(
         &self,
         volume: VolumeId,
@@ -267,7 +273,8 @@ impl MetaClient {
         }
     }
 
-    /// Renews the lease to its full length. [`MetaError::Fenced`] when the epoch is over: the writer must stop.
+    /// Renews the lease for its full duration. After [`MetaError::Fenced`] the epoch has been superseded, and the writer must
+    /// stop.
     pub async fn renew(&self, volume: VolumeId, instance: &str, epoch: VolumeEpoch) -> Result<Renewal> {
         let request = Request::Renew { volume, instance: instance.to_owned(), epoch };
         match self.call(&request).await? {
@@ -276,15 +283,16 @@ impl MetaClient {
         }
     }
 
-    /// Gives the lease back, so that the next writer waits for nothing. [`MetaError::Fenced`] when the epoch is over.
+    /// Releases the lease, so that the next writer need not wait for it to expire. Fails with [`MetaError::Fenced`] if the epoch
+    /// has been superseded.
     pub async fn release(&self, volume: VolumeId, instance: &str, epoch: VolumeEpoch) -> Result<()> {
         let request = Request::Release { volume, instance: instance.to_owned(), epoch, successor: None };
         self.done(&request).await
     }
 
-    /// Drops a volume for good: no writer opens it any more, and the storage nodes free its space, each when it next asks. A
-    /// volume that was dropped already is answered the same. [`MetaError::LeaseHeld`] while an instance's lease runs: stop
-    /// that one first.
+    /// Drops a volume permanently. No writer can open it afterwards, and each storage node frees its space when it next checks for
+    /// dropped volumes. Dropping a volume again succeeds. Fails with [`MetaError::LeaseHeld`] while an instance holds the lease;
+    /// stop that instance first.
     pub async fn drop_volume(&self, volume: VolumeId) -> Result<()> {
         match self.verb(Request::DropVolume { volume }).await? {
             Reply::Done => Ok(()),
@@ -292,8 +300,9 @@ impl MetaClient {
         }
     }
 
-    /// Which of these volumes of the caller's cluster were dropped. One that is not among the answers may exist, or may be
-    /// unknown. [`MetaError::WrongCluster`] when another cluster's group is asked, which would say nothing about them.
+    /// Returns those of `volumes` that were dropped. A volume that is not returned either exists or is unknown. Fails with
+    /// [`MetaError::WrongCluster`] if the metadata group belongs to a different cluster, since it would know nothing about these
+    /// volumes.
     pub async fn dropped(&self, cluster: ClusterId, volumes: &[VolumeId]) -> Result<Vec<VolumeId>> {
         match self.call(&Request::Dropped { cluster, volumes: volumes.to_vec() }).await? {
             Reply::Dropped(volumes) => Ok(volumes),
@@ -301,8 +310,8 @@ impl MetaClient {
         }
     }
 
-    /// Says that `node`, which left `pg`, has no copy of it any more, so that it can be chosen again under another writer.
-    /// [`MetaError::StaleMembership`] when the group is no longer at `membership`.
+    /// Reports that `node`, a former member of `pg`, has deleted its segment, so that it can be chosen again under a later writer.
+    /// Fails with [`MetaError::StaleMembership`] if the group is no longer at `membership`.
     pub async fn copy_gone(
         &self,
         volume: VolumeId,
@@ -313,15 +322,16 @@ impl MetaClient {
         self.done(&Request::CopyGone { volume, pg, membership, node }).await
     }
 
-    /// Adds protection group `pg`, the next one, and raises the geometry epoch; the volume as it is when the group is
-    /// there already. Takes living nodes first; with a zone down, registered ones too, as long as a write quorum (four)
-    /// lives. [`MetaError::Fenced`] when the epoch is over.
+    /// Adds protection group `pg`, which must be the next one, and raises the geometry epoch. If the group exists, returns the
+    /// volume unchanged. Prefers live nodes; if a zone is down, other registered nodes are used too, provided that a write quorum
+    /// (four) is alive. Fails with [`MetaError::Fenced`] if the epoch has been superseded.
     pub async fn add_pg(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Result<VolumeInfo> {
         self.volume_reply(&Request::AddPg { volume, epoch, pg }).await
     }
 
-    /// Records that the segments of `pg` on `nodes`, made under `membership`, exist. [`MetaError::Fenced`] when the epoch is
-    /// over, [`MetaError::StaleMembership`] when a node became a member since, again: then it is another copy.
+    /// Records that the segments of `pg` on `nodes`, created under `membership`, exist. Fails with [`MetaError::Fenced`] if the
+    /// epoch has been superseded, and with [`MetaError::StaleMembership`] if one of the nodes has rejoined the group since, which
+    /// makes its segment a different one.
     pub async fn mark_created(
         &self,
         volume: VolumeId,
@@ -333,9 +343,10 @@ impl MetaClient {
         self.volume_reply(&request).await
     }
 
-    /// Confirms that the writer knows the members of `pg` under `membership`, so that nodes that left before may be chosen again
-    /// while it writes. [`MetaError::StaleMembership`] when the group has others since, [`MetaError::NotKnownYet`] while an older
-    /// build is part of the cluster: then they may return under the next writer.
+    /// Confirms that the writer knows the members of `pg` at `membership`, so that earlier members may be chosen again while this
+    /// writer runs. Fails with [`MetaError::StaleMembership`] if the members have changed since, and with
+    /// [`MetaError::NotKnownYet`] while the cluster contains an older build; earlier members can then return only under the next
+    /// writer.
     pub async fn members_known(
         &self,
         volume: VolumeId,
@@ -346,7 +357,7 @@ impl MetaClient {
         self.volume_reply(&Request::MembersKnown { volume, epoch, pg, membership }).await
     }
 
-    /// Who would succeed member `old` of `pg`, were its replacement begun now. Changes nothing.
+    /// Returns the node that would replace member `old` of `pg` if a replacement began now. Changes nothing.
     pub async fn successor(&self, volume: VolumeId, pg: PgId, old: NodeId) -> Result<NodeId> {
         match self.call(&Request::Successor { volume, pg, old }).await? {
             Reply::Successor { new } => Ok(new),
@@ -354,10 +365,10 @@ impl MetaClient {
         }
     }
 
-    /// Begins to replace member `old` of `pg` by a living node of its zone; the volume as it is when that is under way
-    /// already. From the answer on writes need both quorums; the writer creates the successor's segment and brings it up
-    /// to date. [`MetaError::StaleMembership`] when the group is no longer at `membership`,
-    /// [`MetaError::NotEnoughNodes`] when no node can succeed.
+    /// Starts replacing member `old` of `pg` with a live node in the same zone. If that replacement is already in progress,
+    /// returns the volume unchanged. After the reply, writes need both the old and the new quorum, and the writer creates the new
+    /// segment and brings it up to date. Fails with [`MetaError::StaleMembership`] if the group is no longer at `membership`, and
+    /// with [`MetaError::NotEnoughNodes`] if no node is eligible.
     pub async fn begin_replacement(
         &self,
         volume: VolumeId,
@@ -368,8 +379,8 @@ impl MetaClient {
         volume_in(self.verb(Request::BeginReplacement { volume, pg, membership, old }).await?)
     }
 
-    /// Records that successor `new` has all log that its group made durable. The writer's to say:
-    /// [`MetaError::Fenced`] when the epoch is over.
+    /// Records that the replacement `new` has all of its group's durable log. Only the writer may report this: fails with
+    /// [`MetaError::Fenced`] if the epoch has been superseded.
     pub async fn mark_hydrated(
         &self,
         volume: VolumeId,
@@ -380,8 +391,8 @@ impl MetaClient {
         self.volume_reply(&Request::MarkHydrated { volume, epoch, pg, new }).await
     }
 
-    /// Finishes a replacement whose successor is hydrated: `old` is no member any more.
-    /// [`MetaError::StaleMembership`] when the group is no longer at `membership`.
+    /// Finishes a replacement whose new segment is hydrated, and removes `old` from the group. Fails with
+    /// [`MetaError::StaleMembership`] if the group is no longer at `membership`.
     pub async fn finish_replacement(
         &self,
         volume: VolumeId,
@@ -392,8 +403,8 @@ impl MetaClient {
         self.volume_reply(&Request::FinishReplacement { volume, pg, membership, old, new }).await
     }
 
-    /// Undoes a replacement that is not finished: `new` is no member any more.
-    /// [`MetaError::StaleMembership`] when the group is no longer at `membership`.
+    /// Cancels an unfinished replacement, and removes `new` from the group. Fails with [`MetaError::StaleMembership`] if the group
+    /// is no longer at `membership`.
     pub async fn revert_replacement(
         &self,
         volume: VolumeId,
@@ -404,18 +415,18 @@ impl MetaClient {
         volume_in(self.verb(Request::RevertReplacement { volume, pg, membership, old, new }).await?)
     }
 
-    /// Puts a metadata member's data folder on record.
+    /// Records the UUID of a metadata member's data folder.
     pub(crate) async fn join_member(&self, id: u64, uuid: &str) -> Result<()> {
         let request = Request::JoinMember { id, uuid: uuid.to_owned() };
         self.done(&request).await
     }
 
-    /// How the member at `addr` sees its group, whether it leads or not; one attempt.
+    /// Returns the local view of the member at `addr`, which need not be the leader. Does not retry.
     pub async fn member(&self, addr: SocketAddr) -> Result<Hello> {
         self.hello(addr, 0).await
     }
 
-    /// What the member at `addr` knows about its group, asked by member `from`; one attempt.
+    /// Returns the local view of the member at `addr`, requested on behalf of member `from`. Does not retry.
     pub(crate) async fn hello(&self, addr: SocketAddr, from: u64) -> Result<Hello> {
         match self.ask(addr, &Request::Hello { from }).await? {
             Reply::Hello(hello) => Ok(hello),
@@ -423,7 +434,7 @@ impl MetaClient {
         }
     }
 
-    /// The state of the member at `addr`; one attempt.
+    /// Returns a snapshot of the state of the member at `addr`. Does not retry.
     pub(crate) async fn state(&self, addr: SocketAddr) -> Result<StateCopy> {
         match self.ask(addr, &Request::State).await? {
             Reply::State(copy) => Ok(copy),
@@ -431,7 +442,7 @@ impl MetaClient {
         }
     }
 
-    /// One attempt at one member, whether it leads or not.
+    /// Sends a request once to the member at `addr`, which need not be the leader.
     async fn ask(&self, addr: SocketAddr, request: &Request) -> Result<Reply> {
         match self
             .pool
@@ -454,12 +465,13 @@ impl MetaClient {
         volume_in(self.call(request).await?)
     }
 
-    /// Asks the leader, wherever it is, until it answers or the deadline passes.
+    /// Sends a request to the current leader, retrying until it answers or the deadline passes.
     fn call<'a>(&'a self, request: &'a Request) -> BoxFuture<'a, Result<Reply>> {
         Box::pin(async move {
             let mut overdue = Overdue::default();
             let answer = self.ask_leader(request, &mut overdue).await;
-            // A late renewal does no harm. Other requests, such as a candidate's, must end with their call.
+            // A late lease renewal is harmless, so let it finish in the background. Other requests, such as a writer candidate's,
+            // must not outlive the call.
             if matches!(request, Request::Renew { .. }) {
                 overdue.finish_later();
             }
@@ -478,7 +490,8 @@ impl MetaClient {
                 Attempt::Answered(Err(MetaError::NotLeader { leader })) => {
                     self.pool.follow(addr, leader);
                     redirects += 1;
-                    // A fresh hint is worth an attempt at once; two members that point at each other are not.
+                    // Follow a leader hint immediately, but back off on every third redirect in case two members point at each
+                    // other.
                     if leader.is_some() && redirects % 3 != 0 {
                         continue;
                     }
@@ -514,5 +527,5 @@ fn volume_in(reply: Reply) -> Result<VolumeInfo> {
 }
 
 fn unexpected(reply: &Reply) -> MetaError {
-    MetaError::refused(format!("the metadata service gave another answer than was asked for: {reply:?}"))
+    MetaError::refused(format!("unexpected reply from the metadata service: {reply:?}"))
 }

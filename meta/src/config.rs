@@ -9,33 +9,34 @@ use serde::Deserialize;
 
 use crate::MetaError;
 
-/// Keys of a metadata process; unknown ones are refused.
+/// The configuration of a metadata process. Unknown keys are rejected.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MetaConfig {
-    /// This member's id, one of the keys of `peers`. Never given to another machine or another folder.
+    /// This member's id, one of the keys of `peers`. Never reuse it for another machine or another data folder.
     pub id: u64,
-    /// Where clients and peers connect. Port 0 is refused: peers must know it.
+    /// The address on which clients and peers connect. Port 0 is rejected, because peers must know the port.
     pub listen: SocketAddr,
-    /// Where `/metrics` and `/health` answer.
+    /// The address that serves `/metrics` and `/health`.
     pub http: SocketAddr,
-    /// What a browser that is not on this host must know to see the console. Default: none, and nobody else sees it. Engines
-    /// are asked for running statements with it, too.
+    /// The token that a browser on another host needs to open the console. Default: none, so only this host has access. The
+    /// console also sends it to engines when it asks for their running statements.
     #[serde(default)]
     pub http_token: Option<String>,
-    /// The data folder; created when missing, locked while the process runs.
+    /// The data folder. It is created if missing, and locked while the process runs.
     pub data: PathBuf,
-    /// Every member of the group by id, this one included, with the address that the others reach it at. Read at the
-    /// first start of the group; later the group's own record counts.
+    /// Every member of the group by id, including this one, with the address at which the others reach it. Read when the group
+    /// first starts; afterwards the group's own record takes precedence.
     pub peers: BTreeMap<u64, SocketAddr>,
-    /// Length of a writer lease, in milliseconds. Shorter finds a dead writer sooner, longer forgives pauses. Default 500: on two
-    /// processors that were busy all the time, renewals came up to a quarter of a second apart where they were due every tenth,
-    /// and a writer needs as long to find a new metadata leader. No safety depends on it.
+    /// The duration of a writer lease, in milliseconds. A shorter lease detects a dead writer sooner; a longer one tolerates
+    /// pauses. Default 500: on two fully loaded processors, renewals due every 100 ms arrived up to 250 ms apart, and a writer
+    /// needs as long again to find a new metadata leader. Safety does not depend on this setting.
     #[serde(default = "default_lease_ms")]
     pub lease_ms: u64,
-    /// Silence after which a storage node's copies are replaced by the leader itself, in seconds; 0 leaves that to an
-    /// operator. Five minutes: longer than a restart or a reboot, whose node comes back with its data, and short beside
-    /// the time to a second failure. A node that comes back before its successor is complete stays.
+    /// How long a storage node may be unresponsive before the leader replaces its segments automatically, in seconds; 0 leaves
+    /// replacement to an operator. The default of five minutes is longer than a restart or reboot, after which a node still has
+    /// its data, and short compared with the time to a second failure. A node that returns before its replacement is complete
+    /// stays a member.
     #[serde(default = "default_replace_after_s")]
     pub replace_after_s: u64,
 }
@@ -49,22 +50,22 @@ fn default_replace_after_s() -> u64 {
 }
 
 impl MetaConfig {
-    /// Length of a writer lease where nothing else is said, in milliseconds.
+    /// The default duration of a writer lease, in milliseconds.
     pub const LEASE_MS: u64 = 500;
 
-    /// After which silence a node is replaced, if at all.
+    /// Returns how long a node may be unresponsive before it is replaced, or `None` if automatic replacement is off.
     #[must_use]
     pub fn replace_after(&self) -> Option<Duration> {
         (self.replace_after_s > 0).then(|| Duration::from_secs(self.replace_after_s))
     }
 
-    /// The lease length.
+    /// Returns the duration of a writer lease.
     #[must_use]
     pub fn lease(&self) -> Duration {
         Duration::from_millis(self.lease_ms)
     }
 
-    /// Checks what the types cannot say: [`MetaError::Refused`] names the key.
+    /// Validates the settings. [`MetaError::Refused`] names the invalid key.
     pub fn check(&self) -> Result<(), MetaError> {
         let wrong = |reason: String| Err(MetaError::Refused { reason });
         if !self.peers.contains_key(&self.id) {

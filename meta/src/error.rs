@@ -1,28 +1,27 @@
-//! What can go wrong with the metadata service, and what the caller can do about it.
+//! Errors of the metadata service, and how a caller should react to each.
 
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
 use sextant_redo::{ClusterId, Level, MembershipEpoch, NodeId, VolumeEpoch, VolumeId};
 
-/// Result of this crate's calls.
 pub type Result<T, E = MetaError> = std::result::Result<T, E>;
 
-/// An error of the metadata service. Travels from server to client as it is.
+/// An error of the metadata service. It is sent unchanged from the server to the client.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum MetaError {
-    /// No leader, no quorum, or no answer in time. What was asked may or may not have happened; every call of
-    /// [`crate::MetaClient`] may be made again. Data and open volumes are not affected.
+    /// There is no leader or no quorum, or the request timed out. The request may or may not have taken effect; every call of
+    /// [`crate::MetaClient`] is safe to retry. Data and open volumes are not affected.
     #[error("the metadata service is unavailable: {reason}; committed data is safe, try again")]
     Unavailable {
-        /// What was seen.
+        /// A description of the failure.
         reason: String,
     },
-    /// Asked a member that does not lead. [`crate::MetaClient`] follows by itself.
+    /// The request was sent to a member that is not the leader. [`crate::MetaClient`] redirects automatically.
     #[error("this metadata member does not lead; ask {}", .leader.map_or("another one".to_owned(), |l| l.to_string()))]
     NotLeader {
-        /// Who leads, when known.
+        /// The leader's address, if known.
         leader: Option<SocketAddr>,
     },
     /// Another instance holds the writer lease.
@@ -30,12 +29,12 @@ pub enum MetaError {
         "the volume is open at {holder}, whose lease runs for another {remaining_ms} ms at most; try again then"
     )]
     LeaseHeld {
-        /// The instance.
+        /// The name of the instance that holds the lease.
         holder: String,
-        /// At most, in milliseconds.
+        /// An upper bound on the time until the lease expires.
         remaining_ms: u64,
     },
-    /// The epoch is over: another writer was granted a newer one.
+    /// The caller's volume epoch has been superseded: another writer was granted a newer one.
     #[error(
         "fenced: the volume's epoch is now {current}; this writer must stop. Acknowledged commits are safe"
     )]
@@ -43,7 +42,7 @@ pub enum MetaError {
         /// The newest granted epoch.
         current: VolumeEpoch,
     },
-    /// The protection group's members have changed since the caller looked.
+    /// The protection group's members have changed since the caller read them.
     #[error(
         "the protection group's membership epoch is now {current}; nothing was changed. Look at its members again"
     )]
@@ -54,9 +53,9 @@ pub enum MetaError {
     /// Six storage nodes, two in each of three availability zones, are needed to place a protection group.
     #[error("a protection group needs {needed}; {have}. Start more storage nodes, then try again")]
     NotEnoughNodes {
-        /// What is needed, in words.
+        /// A description of the nodes that are needed.
         needed: String,
-        /// What there is, in words.
+        /// A description of the nodes that are available.
         have: String,
     },
     /// The caller belongs to another cluster.
@@ -69,58 +68,53 @@ pub enum MetaError {
         /// The cluster that the caller named.
         theirs: ClusterId,
     },
-    /// No such volume.
+    /// No volume has this name.
     #[error("there is no volume \"{name}\"")]
     UnknownVolume {
-        /// As asked for.
         name: String,
     },
-    /// No volume with that id.
+    /// No volume has this ID.
     #[error("there is no volume with id {id}")]
     UnknownVolumeId {
-        /// As asked for.
         id: VolumeId,
     },
-    /// The volume was dropped: its writer, if one still runs, must stop.
+    /// The volume was dropped. Its writer, if still running, must stop.
     #[error(
         "volume {id} was dropped: nothing of it can be read or written any more, and its space is being freed"
     )]
     VolumeDropped {
-        /// As asked for.
         id: VolumeId,
     },
-    /// No such storage node; it registers again.
+    /// The storage node is not registered, and must register again.
     #[error("storage node {node} is not registered; register it first")]
     UnknownNode {
-        /// As asked for.
         node: NodeId,
     },
-    /// Not every process of the cluster knows what was to be taken into use. Only an answer to
-    /// [`crate::MetaClient::adopt`].
+    /// The request needs a feature level that some process in the cluster does not support yet: see [`crate::MetaClient::adopt`].
     #[error("level {level} cannot be used yet: {who}. Nothing was changed")]
     NotKnownYet {
-        /// What was asked for.
+        /// The feature level that the request needs.
         level: Level,
-        /// A process that keeps the cluster from it, and why.
+        /// A description of one process that prevents the use of that level, and why.
         who: String,
     },
-    /// The request makes no sense, or breaks a rule; asking again will not help.
+    /// The request is invalid or violates a rule. Retrying will not help.
     #[error("refused: {reason}")]
     Refused {
-        /// Which rule.
+        /// The reason for the rejection.
         reason: String,
     },
-    /// This metadata process cannot go on: its disk failed, its folder is damaged or belongs elsewhere, its port is
-    /// taken. Nothing that a quorum holds is lost.
+    /// This metadata process cannot continue: its disk failed, its data folder is damaged or belongs to another member or cluster,
+    /// or its port is in use. Nothing that a quorum has stored is lost.
     #[error("the metadata process stops: {reason}")]
     Fatal {
-        /// What happened and what to do.
+        /// What happened, and what the operator should do.
         reason: String,
     },
 }
 
 impl MetaError {
-    /// True when the same call may succeed later.
+    /// Whether the same call may succeed later.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         matches!(

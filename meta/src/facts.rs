@@ -1,7 +1,8 @@
-//! What is so in the cluster now, in words, by subject: what the history is made of. A pure core.
+//! Describes the current state of the cluster as text, one fact per subject. Changes to these facts form the event history. A pure
+//! core.
 //!
-//! A leader that has not listened for long cannot say of everything whether it lives. What it does not know stays as it was
-//! recorded last.
+//! A recently elected leader cannot yet tell whether every process is alive. A fact that it cannot determine keeps its last
+//! recorded value.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -15,18 +16,19 @@ use sextant_redo::{NodeId, VolumeId};
 use crate::replacement::Heard;
 use crate::state::{Event, MetaState, PgRecord, VolumeRecord};
 
-/// Who was silent for so long is recorded as silent.
+/// How long a process must be unresponsive before it is recorded as silent.
 pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(3);
 
-/// How the subject of a protection group begins.
+/// The prefix of the subject of a fact about a protection group.
 const GROUP: &str = "protection group ";
-/// Later groups of a volume are recorded only once their members change: thousands of them would push all other events out.
+/// How many protection groups per volume are always recorded. Later groups are recorded only after their members change, because
+/// thousands of them would push all other events out.
 const GROUPS_TOLD: usize = 64;
 
-/// Whether something is heard; `None`: not long enough listened to say so.
+/// Whether a process is alive; `None` if the leader has not observed it long enough to know.
 pub(crate) type Life = Option<bool>;
 
-/// Judges by the last word, at a leader that listens since `listened`.
+/// Determines liveness from whether this leader has heard from the process, and for how long the process has been silent.
 pub(crate) fn life(is_heard: bool, silence: Duration) -> Life {
     match silence >= SILENT_AFTER {
         true => Some(false),
@@ -34,29 +36,29 @@ pub(crate) fn life(is_heard: bool, silence: Duration) -> Life {
     }
 }
 
-/// What the leader has heard.
+/// The leader's in-memory observations of which processes are alive.
 #[derive(Debug, Default)]
 pub(crate) struct Hearing {
-    /// The leading member, and its term.
+    /// The leader's member ID and Raft term.
     pub(crate) leader: (u64, u64),
-    /// Members of the metadata group.
+    /// The address and liveness of each metadata member.
     pub(crate) members: BTreeMap<u64, (SocketAddr, Life)>,
-    /// Storage nodes.
+    /// The liveness of the storage nodes.
     pub(crate) nodes: Heard,
-    /// Writers of volumes.
+    /// The liveness of each volume's writer.
     pub(crate) writers: BTreeMap<VolumeId, Life>,
-    /// How volumes came to their writers, where this leader chose them.
+    /// A description of each volume's last change of writer, if this leader decided it.
     pub(crate) takeovers: BTreeMap<VolumeId, String>,
-    /// Engines that wait for each volume; `None`: not long enough listened to know all.
+    /// The standby engines of each volume; `None` if this leader has not been in office long enough to know them all.
     pub(crate) waiting: Option<BTreeMap<VolumeId, Vec<String>>>,
 }
 
-/// Failovers are counted over this time.
+/// The time window over which failovers are counted.
 pub const FAILOVER_WINDOW: Duration = Duration::from_secs(600);
-/// So many failovers of a volume within that time are a problem.
+/// The number of failovers of one volume within [`FAILOVER_WINDOW`] that is reported as a problem.
 pub const FAILOVERS_REPEAT: usize = 3;
 
-/// How often each volume, by name, went to another engine because a lease lapsed, within [`FAILOVER_WINDOW`] before `now_ms`.
+/// Counts, per volume name, the failovers caused by an expired lease within [`FAILOVER_WINDOW`] before `now_ms`.
 pub fn recent_failovers<'e>(
     events: impl IntoIterator<Item = &'e Event>,
     now_ms: u64,
@@ -77,7 +79,7 @@ pub fn recent_failovers<'e>(
     counts
 }
 
-/// When a volume got its present name by an exchange, if the events say so.
+/// Returns the time at which a volume received its current name through a name swap, if the events record it.
 #[must_use]
 pub fn renamed_at_ms(events: &[Event], volume: VolumeId, name: &str) -> Option<u64> {
     let (subject, holds) = (format!("volume \"{name}\""), format!("; volume {volume} since epoch"));
@@ -86,7 +88,7 @@ pub fn renamed_at_ms(events: &[Event], volume: VolumeId, name: &str) -> Option<u
     newest_first.take_while(|event| says(&event.now)).find(|event| !says(&event.was)).map(|event| event.at_ms)
 }
 
-/// Everything worth recording.
+/// Returns the current facts, keyed by subject.
 pub(crate) fn gather(state: &MetaState, hearing: &Hearing) -> BTreeMap<String, String> {
     let mut facts = BTreeMap::new();
     let (leader, term) = hearing.leader;
@@ -137,7 +139,7 @@ pub(crate) fn gather(state: &MetaState, hearing: &Hearing) -> BTreeMap<String, S
             None => state.history.facts.get(&subject).cloned(),
         };
         facts.extend(replicas.map(|names| (subject, names)));
-        // What was recorded of a group stays until the group changes.
+        // Carry over the recorded facts about protection groups; `of_volume` overwrites those that have changed.
         let of_this = format!(" of volume \"{}\"", volume.name);
         let recorded = state.history.facts.range::<str, _>((Bound::Included(GROUP), Bound::Unbounded));
         let recorded = recorded.take_while(|(subject, _)| subject.starts_with(GROUP));
@@ -163,7 +165,7 @@ fn node_life(heard: &Heard, node: NodeId) -> Life {
     }
 }
 
-/// That it is there, and where its copies are.
+/// Returns the facts about a volume: that it exists, and which nodes hold its segments.
 fn of_volume(id: VolumeId, volume: &VolumeRecord) -> impl Iterator<Item = (String, String)> {
     let name = &volume.name;
     let mut text = format!("protection groups: {}", volume.pgs.len());

@@ -1,12 +1,12 @@
-//! Writer leases as the leader sees them: a pure core, in memory only.
+//! Writer leases as tracked by the metadata leader: a pure core, held in memory only.
 //!
-//! A lease delays the next *grant* of a volume and fences nothing. A writer whose lease lapsed goes on until a newer epoch
-//! reaches storage, and a lapsed lease is renewed as long as no other instance was granted the volume. So leases may be lost
-//! at any time, clocks of two members are never compared, and a pause of any length breaks no rule.
+//! A lease only delays the next *grant* of a volume; it fences nothing. A writer whose lease has expired continues until a newer
+//! epoch reaches storage, and an expired lease can be renewed as long as no other instance was granted the volume. Lease state may
+//! therefore be lost at any time, the clocks of two members are never compared, and a pause of any length is safe.
 //!
-//! Time is a monotonic [`Moment`] of one process, passed in. A new leader knows nothing about renewals before its term,
-//! so it holds every lease as renewed at the moment its term began: a lease can last longer than its holder was told,
-//! never shorter.
+//! Time is passed in as a monotonic [`Moment`] of one process. A new leader knows nothing about renewals before its term, so it
+//! treats every lease as renewed at the start of its term. A lease can thus last longer than its holder was told, but never
+//! shorter.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -15,10 +15,10 @@ use std::time::Duration;
 
 use sextant_redo::{VolumeEpoch, VolumeId};
 
-/// Monotonic time since some moment of this process's choice.
+/// A monotonic timestamp: the time elapsed since an arbitrary starting point in this process.
 pub type Moment = Duration;
 
-/// Renewals of the current term.
+/// The leader's table of writer leases for its current Raft term.
 #[derive(Debug)]
 pub struct Leases {
     length: Duration,
@@ -30,25 +30,25 @@ struct Term {
     number: u64,
     began: Moment,
     renewed: BTreeMap<VolumeId, (VolumeEpoch, Moment)>,
-    /// Behind which epoch the last grant was proposed, and when.
+    /// For each volume, the epoch that the last proposed grant supersedes, and when the grant was proposed.
     granting: BTreeMap<VolumeId, (VolumeEpoch, Moment)>,
 }
 
 impl Leases {
-    /// No term yet.
+    /// Creates an empty table for a member that is not the leader yet.
     #[must_use]
     pub fn new(length: Duration) -> Leases {
         Leases { length, term: None }
     }
 
-    /// Full length of a lease.
+    /// Returns the full duration of a lease.
     #[must_use]
     pub fn length(&self) -> Duration {
         self.length
     }
 
-    /// This process leads `term`; returns since when it leads. Saying it again changes nothing, nor does a late word about an
-    /// older term.
+    /// Records that this process is the leader of `term`, and returns when its leadership began. A repeated call, or a late call
+    /// for an older term, changes nothing.
     pub fn lead(&mut self, term: u64, now: Moment) -> Moment {
         if self.term.as_ref().is_none_or(|known| known.number < term) {
             self.term =
@@ -57,19 +57,20 @@ impl Leases {
         self.term.as_ref().map_or(now, |term| term.began)
     }
 
-    /// This process no longer leads.
+    /// Discards all lease state, because this process is no longer the leader.
     pub fn step_down(&mut self) {
         self.term = None;
     }
 
-    /// The epoch behind `expected` is about to be granted. Whoever looks before [`Leases::renewed`] is told finds its lease running.
+    /// Records that the epoch after `expected` is about to be granted. Its lease then counts as running even before
+    /// [`Leases::renewed`] is called.
     pub fn grants(&mut self, volume: VolumeId, expected: VolumeEpoch, now: Moment) {
         if let Some(term) = &mut self.term {
             term.granting.insert(volume, (expected, now));
         }
     }
 
-    /// What was about to follow `expected` since `at` comes to nothing, so that epoch goes on.
+    /// Cancels the pending grant that [`Leases::grants`] recorded at time `at`, so that epoch `expected` continues.
     pub fn grants_nothing(&mut self, volume: VolumeId, expected: VolumeEpoch, at: Moment) {
         if let Some(term) = &mut self.term
             && term.granting.get(&volume) == Some(&(expected, at))
@@ -78,15 +79,15 @@ impl Leases {
         }
     }
 
-    /// Whether another epoch is about to follow this one. Until that is known it must not be renewed: its writer would rely on a lease
-    /// while the next one writes.
+    /// Whether a grant that supersedes `epoch` is pending. The lease must not be renewed until the outcome is known, or its holder
+    /// would rely on it while the next writer writes.
     #[must_use]
     pub fn is_passing(&self, volume: VolumeId, epoch: VolumeEpoch) -> bool {
         let granting = self.term.as_ref().and_then(|term| term.granting.get(&volume));
         granting.is_some_and(|(before, _)| *before == epoch)
     }
 
-    /// `epoch` was granted or renewed at `now`. An older epoch than the known one is ignored.
+    /// Records that `epoch` was granted or renewed at `now`. An epoch older than the known one is ignored.
     pub fn renewed(&mut self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) {
         let Some(term) = &mut self.term else { return };
         let entry = term.renewed.entry(volume).or_insert((epoch, now));
@@ -97,7 +98,7 @@ impl Leases {
         }
     }
 
-    /// How long ago `epoch` was renewed; at least so long when that was before this term.
+    /// Returns the time since `epoch` was last renewed. This is a lower bound if the renewal preceded the current term.
     #[must_use]
     pub fn silence(&self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) -> Duration {
         now.saturating_sub(self.renewed_at(volume, epoch).unwrap_or(now))
@@ -110,7 +111,8 @@ impl Leases {
         term.and_then(|term| term.renewed.get(&volume)).is_some_and(|(known, _)| *known == epoch)
     }
 
-    /// When `epoch` was renewed last: at the beginning of the term at the earliest. `None` where this process does not lead.
+    /// Returns when `epoch` was last renewed, but no earlier than the start of the term. Returns `None` if this process is not the
+    /// leader.
     pub(crate) fn renewed_at(&self, volume: VolumeId, epoch: VolumeEpoch) -> Option<Moment> {
         let term = self.term.as_ref()?;
         let renewed = term.renewed.get(&volume).filter(|(known, _)| *known == epoch);
@@ -118,15 +120,15 @@ impl Leases {
         Some(renewed.or_else(granted).map_or(term.began, |(_, at)| term.began.max(*at)))
     }
 
-    /// When the lease of `epoch` lapsed; else how long it still runs.
+    /// Returns when the lease of `epoch` expired, or its remaining time as the error.
     pub fn ended(&self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) -> Result<Moment, Duration> {
         let remaining = self.remaining(volume, epoch, now);
         let renewed = self.renewed_at(volume, epoch).filter(|_| remaining.is_zero());
         renewed.map(|at| at + self.length).ok_or(remaining)
     }
 
-    /// How long the holder of `epoch` keeps others from a grant; zero when the lease has lapsed. Full length when this
-    /// process does not lead: it cannot know.
+    /// Returns how much longer the lease of `epoch` blocks other grants, or zero if it has expired. Returns the full duration if
+    /// this process is not the leader and so cannot know.
     #[must_use]
     pub fn remaining(&self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) -> Duration {
         let since = self.renewed_at(volume, epoch);

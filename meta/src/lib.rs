@@ -1,33 +1,34 @@
-//! The metadata service: who is a member, where the six copies of each protection group lie, which epoch is current and
-//! who may write. Three processes, one Raft group, durable in `redb`. Never on the data path: an open volume commits and
-//! reads while this service is down; it is asked when a volume is opened, grown, or a writer renews its lease.
+//! The metadata service. It records which nodes exist, where the six segments of each protection group are, which epoch is
+//! current, and which engine may write. Three processes form one Raft group, stored in `redb`. The service is not on the data
+//! path: an open volume keeps committing and reading while it is down. It is needed to open or grow a volume, and to renew a
+//! writer's lease.
 //!
-//! | module | idea |
+//! | module | contents |
 //! | --- | --- |
-//! | [`mod@state`] | the metadata as a pure state machine: commands in, typed answers out |
-//! | [`mod@lease`] | writer leases as the leader sees them: a pure core over monotonic time |
-//! | [`mod@promotion`] | who becomes the writer next: a pure core over monotonic time |
-//! | `overload` | how much longer elections and failovers wait while processes run late: pure cores over monotonic time |
-//! | [`mod@packed`] | a volume's protection groups in a form that does not grow with their number |
-//! | `presence` | who is there and what their builds know: a pure core over monotonic time |
-//! | [`mod@replacement`] | which silent storage nodes the leader replaces by itself: a pure decision |
-//! | `facts` | what is so now, in words: what the history of events is made of |
-//! | `regroup` | which step brings the Raft group to the members that are wanted: a pure decision |
-//! | [`mod@room`] | which storage nodes get new copies first: a pure decision |
-//! | [`mod@region`] | what a volume has to do with those of other regions |
-//! | `rivals` | two live processes with one node id: a pure decision |
-//! | `raft` | the one place that names openraft: log store, snapshots, network |
-//! | `server` | one TCP port for clients and peers, start-up and its refusals |
-//! | [`mod@api`] | what clients and members say to each other |
-//! | [`mod@client`] | [`MetaClient`]: finds the leader, follows it, gives up at a deadline |
-//! | `console` | a page that shows the cluster |
-//! | `metrics` | what is counted |
+//! | [`mod@state`] | the metadata as a pure state machine: commands in, typed results out |
+//! | [`mod@lease`] | the leader's view of writer leases: a pure core over monotonic time |
+//! | [`mod@promotion`] | choosing the next writer: a pure core over monotonic time |
+//! | `overload` | delaying elections and failovers while processes are overloaded: pure cores over monotonic time |
+//! | [`mod@packed`] | a compact encoding of a volume's protection groups |
+//! | `presence` | which processes are alive, and their feature levels: a pure core over monotonic time |
+//! | [`mod@replacement`] | automatic replacement of unresponsive storage nodes: a pure decision |
+//! | `facts` | text descriptions of the cluster's state, from which the event history is built |
+//! | `regroup` | the steps of a Raft membership change: a pure decision |
+//! | [`mod@room`] | ranking storage nodes for the placement of new segments: a pure decision |
+//! | [`mod@region`] | a volume's cross-region replication state |
+//! | `rivals` | detecting two live processes with one node id: a pure decision |
+//! | `raft` | the only module that uses openraft: log store, snapshots, network |
+//! | `server` | the TCP server for clients and peers, and the startup checks |
+//! | [`mod@api`] | the wire protocol |
+//! | [`mod@client`] | [`MetaClient`]: finds and follows the leader, with a deadline per call |
+//! | `console` | a web page that shows the cluster |
+//! | `metrics` | Prometheus metrics |
 //!
-//! What must hold:
-//! - **Safety is by epoch alone.** A lease only delays a *grant*; storage refuses every writer with an old volume epoch.
-//! - **Every answer that fences is linearizable** (ReadIndex): [`MetaClient::volume`], [`MetaClient::cluster`],
+//! Invariants:
+//! - **Safety depends only on epochs.** A lease only delays a *grant*; storage rejects every writer with an old volume epoch.
+//! - **Every reply used for fencing is linearizable** (ReadIndex): [`MetaClient::volume`], [`MetaClient::cluster`],
 //!   [`MetaClient::acquire_writer`], [`MetaClient::renew`].
-//! - **Ids are log indexes**: never reused, even when a machine or a name is.
+//! - **Ids are log indexes**, so they are never reused, even if a machine or a name is.
 
 pub mod api;
 pub mod client;

@@ -1,4 +1,4 @@
-//! What is counted, in the process's default registry.
+//! The Prometheus metrics of a metadata member, registered in the process's default registry.
 
 use std::collections::BTreeSet;
 use std::sync::{LazyLock, Mutex, PoisonError};
@@ -8,58 +8,58 @@ use prometheus::{
     register_int_counter_vec, register_int_gauge, register_int_gauge_vec,
 };
 
-/// Metrics of a metadata member.
+/// The Prometheus metrics of a metadata member.
 pub(crate) struct Metrics {
-    /// 1 while this member leads and a quorum answers it.
+    /// 1 while this member is the leader and a quorum responds to it.
     pub(crate) leader: IntGauge,
-    /// Raft term.
+    /// The current Raft term.
     pub(crate) term: IntGauge,
-    /// Log index applied to the state.
+    /// The index of the last log entry applied to the state machine.
     pub(crate) applied: IntGauge,
-    /// Commands proposed here, by outcome: applied, refused (a business error), failed (unknown).
+    /// Commands proposed by this member, by outcome: applied, refused (by the state machine), or failed (outcome unknown).
     pub(crate) proposals: IntCounterVec,
-    /// From a command's proposal to its application.
+    /// The time from proposing a command to applying it.
     pub(crate) proposal_seconds: Histogram,
-    /// What a linearizable read waits for the group's confirmation.
+    /// The time that a linearizable read waits for a quorum to confirm the leader.
     pub(crate) read_index_seconds: Histogram,
-    /// Epochs granted.
+    /// The number of volume epochs granted.
     pub(crate) grants: IntCounter,
-    /// Leases renewed.
+    /// The number of lease renewals.
     pub(crate) renewals: IntCounter,
-    /// Time from a renewal of a lease to the next.
+    /// The time between consecutive renewals of a lease.
     pub(crate) renewal_gap_seconds: Histogram,
-    /// Renewals refused because the epoch is over.
+    /// The number of renewals rejected because their epoch was superseded.
     pub(crate) fenced: IntCounter,
-    /// Storage nodes whose heartbeat is fresh, at the leader.
+    /// The number of storage nodes with a recent heartbeat (leader only).
     pub(crate) nodes_alive: IntGauge,
-    /// Whether each storage node lives, at the leader.
+    /// Whether each storage node is alive (leader only).
     pub(crate) node_up: Series,
-    /// Segments on each storage node, at the leader.
+    /// The number of segments on each storage node (leader only).
     pub(crate) node_segments: Series,
-    /// Whether each metadata member lives, at the leader.
+    /// Whether each metadata member is alive (leader only).
     pub(crate) member_up: Series,
-    /// Whether each volume's writer renews its lease, at the leader.
+    /// Whether each volume's writer is renewing its lease (leader only).
     pub(crate) writer_up: Series,
-    /// How long ago it did, at the leader.
+    /// The time since each volume's writer last renewed its lease (leader only).
     pub(crate) lease_age: Series,
-    /// The newest epoch of each volume, at the leader.
+    /// The current epoch of each volume (leader only).
     pub(crate) volume_epoch: Series,
-    /// Failovers of each volume in the last ten minutes, at the leader.
+    /// The number of failovers of each volume in the last ten minutes (leader only).
     pub(crate) recent_failovers: Series,
-    /// Copies on living nodes of the protection group that has the fewest, by volume, at the leader.
+    /// For each volume, the lowest number of live segments in any of its protection groups (leader only).
     pub(crate) copies_up_min: Series,
-    /// Steps of replacements that this member decided on by itself.
+    /// The number of segment replacement steps that this member started automatically.
     pub(crate) replacements: IntCounterVec,
-    /// Connections closed because their bytes were no frames.
+    /// The number of connections closed because they sent invalid frames.
     pub(crate) garbage: IntCounter,
 }
 
-/// The one set of them.
+/// The process-wide instance of the metrics.
 pub(crate) static METRICS: LazyLock<Metrics> = LazyLock::new(|| {
     Metrics::register().expect("the names below are well-formed and registered nowhere else")
 });
 
-/// Gauges for things that come and go, such as storage nodes.
+/// A family of labeled gauges whose label sets can appear and disappear, such as one gauge per storage node.
 pub(crate) struct Series {
     gauges: IntGaugeVec,
     shown: Mutex<BTreeSet<Vec<String>>>,
@@ -70,7 +70,7 @@ impl Series {
         Ok(Series { gauges: register_int_gauge_vec!(name, help, labels)?, shown: Mutex::default() })
     }
 
-    /// Shows these values, by their labels, and no others.
+    /// Sets the gauges with these labels, and removes all others.
     pub(crate) fn show(&self, values: impl IntoIterator<Item = (Vec<String>, i64)>) {
         let mut now = BTreeSet::new();
         for (labels, value) in values {
@@ -79,7 +79,7 @@ impl Series {
         }
         let mut shown = self.shown.lock().unwrap_or_else(PoisonError::into_inner);
         for gone in shown.difference(&now) {
-            // It was there.
+            // Removal cannot fail, because an earlier call set this gauge.
             let _ = self.gauges.remove_label_values(gone);
         }
         *shown = now;
@@ -103,12 +103,12 @@ impl Metrics {
             )?,
             proposal_seconds: register_histogram!(
                 "sextant_meta_proposal_seconds",
-                "From a command's proposal to its application",
+                "Time from proposing a command to applying it",
                 seconds()?
             )?,
             read_index_seconds: register_histogram!(
                 "sextant_meta_read_index_seconds",
-                "What a linearizable read waits for the group's confirmation",
+                "Time that a linearizable read waits for a quorum to confirm the leader",
                 seconds()?
             )?,
             grants: register_int_counter!("sextant_meta_lease_grants_total", "Volume epochs granted")?,
@@ -120,7 +120,7 @@ impl Metrics {
             )?,
             fenced: register_int_counter!(
                 "sextant_meta_fenced_total",
-                "Renewals refused because the epoch is over"
+                "Lease renewals rejected because the epoch was superseded"
             )?,
             nodes_alive: register_int_gauge!(
                 "sextant_meta_nodes_alive",
@@ -163,17 +163,17 @@ impl Metrics {
             )?,
             copies_up_min: Series::new(
                 "sextant_meta_copies_up_min",
-                "Copies on living storage nodes of the protection group that has the fewest, by volume, at the leader",
+                "Lowest number of copies on live storage nodes in any protection group, by volume, at the leader",
                 &["volume"],
             )?,
             replacements: register_int_counter_vec!(
                 "sextant_meta_replacement_steps_total",
-                "Steps of replacements that this member decided on by itself, by step",
+                "Segment replacement steps that this member started automatically, by step",
                 &["step"]
             )?,
             garbage: register_int_counter!(
                 "sextant_meta_garbage_connections_total",
-                "Connections closed because their bytes were no frames"
+                "Connections closed because they sent invalid frames"
             )?,
         })
     }

@@ -1,14 +1,15 @@
-//! Tells overload from failure: pure cores over monotonic time, in memory only.
+//! Distinguishes overload from failure: pure cores over monotonic time, held in memory only.
 //!
-//! Timeouts are chosen for a quiet machine. These cores lengthen them while there is evidence that processes run late, and only then:
+//! Timeouts are chosen for an idle machine. These cores lengthen them only while there is evidence that processes are running
+//! late:
 //!
 //! | evidence | effect |
 //! | --- | --- |
 //! | this process's own timers fire late ([`Scheduling`]) | elections and failovers wait longer |
 //! | a storage node sees the writer's durable point rise ([`WriterRecord::commits`]) | the writer keeps the volume without a renewal |
-//! | a renewal came late, or after the lease had lapsed ([`WriterRecord::renews`]) | the next failover waits longer |
+//! | a renewal came late, or after the lease had expired ([`WriterRecord::renews`]) | the next failover waits longer |
 //!
-//! No safety depends on any of this, and no delay is longer than [`DELAY_MAX`].
+//! Safety does not depend on any of this, and no delay exceeds [`DELAY_MAX`].
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -21,34 +22,35 @@ use crate::lease::Moment;
 
 /// Interval of the timer whose lateness is measured.
 pub(crate) const PROBE: Duration = Duration::from_millis(50);
-/// The longest delay of an election or a failover. A longer silence is an outage, and no evidence of overload.
+/// The maximum delay of an election or a failover. A longer silence indicates an outage, not overload.
 const DELAY_MAX: Duration = Duration::from_secs(8);
-/// A timer that fires this late shows that the process waited for a processor.
+/// A timer that fires this late shows that the process was waiting for CPU time.
 const LATE: Duration = Duration::from_millis(40);
 /// Late timers are remembered for this long.
 const WINDOW: Duration = Duration::from_secs(10);
-/// Fewer late timers than this are single pauses, not overload.
+/// The number of late timers that indicates overload; fewer are treated as isolated pauses.
 const LATE_COUNT: usize = 4;
-/// A busy thread waits many times longer than one that mostly sleeps, and a request passes several threads.
+/// The factor from timer lateness to the delay allowed to other processes. A busy thread waits many times longer than one that
+/// mostly sleeps, and a request passes through several threads.
 const LATE_FACTOR: u32 = 25;
-/// After a pause of its own, a process needs this long to read the messages that waited for it.
+/// The time that a process needs after a pause to read the messages that queued up meanwhile.
 const CATCH_UP: Duration = Duration::from_millis(150);
-/// A follower does not stand for election before it has run this long without a message from the leader.
+/// How long a follower must have run without a message from the leader before it starts an election.
 const LEADER_SILENCE: Duration = Duration::from_secs(1);
-/// The back-off after a false alarm halves in this time.
+/// The half-life of the failover backoff that follows a false alarm.
 const HALF_LIFE: Duration = Duration::from_secs(60);
 
-/// How late this process runs.
+/// Tracks this process's scheduling delay, measured by how late its timers fire.
 #[derive(Debug, Default)]
 pub(crate) struct Scheduling {
-    /// When a timer fired late, and by how much. The oldest comes first.
+    /// When each late timer fired, and how late it was, oldest first.
     late: VecDeque<(Moment, Duration)>,
-    /// For how long this process has run without a message from a leader; `None` before the first one.
+    /// How long this process has run without a message from a leader; `None` before the first message.
     leader_silence: Option<Duration>,
 }
 
 impl Scheduling {
-    /// The [`PROBE`] timer has fired `lateness` after its time.
+    /// Records that the [`PROBE`] timer fired `lateness` after its due time.
     pub(crate) fn probed(&mut self, lateness: Duration, now: Moment) {
         while self.late.pop_front_if(|(at, _)| now >= *at + WINDOW).is_some() {}
         if lateness >= LATE {
@@ -57,39 +59,40 @@ impl Scheduling {
         self.leader_silence = self.leader_silence.map(|silence| silence + PROBE);
     }
 
-    /// How much longer than usual others may take. Zero on a quiet machine.
+    /// Returns the extra time to allow other processes because of overload. It is zero on an idle machine.
     pub(crate) fn allowance(&self) -> Duration {
         let mut worst: Vec<Duration> = self.late.iter().map(|(_, lateness)| *lateness).collect();
         worst.sort_unstable_by(|a, b| b.cmp(a));
         worst.get(LATE_COUNT - 1).map_or(Duration::ZERO, |lateness| (*lateness * LATE_FACTOR).min(DELAY_MAX))
     }
 
-    /// The earliest moment at which a lease that lapsed at `lapsed` may be blamed on its writer.
+    /// Returns the earliest time at which a lease that expired at `lapsed` may be attributed to its writer rather than to this
+    /// process's own delays.
     pub(crate) fn excuses_until(&self, lapsed: Moment) -> Moment {
         let paused = self.late.iter().rev().find(|(_, lateness)| *lateness >= CATCH_UP);
         let caught_up = paused.map_or(lapsed, |(at, _)| (*at + CATCH_UP).min(lapsed + DELAY_MAX));
         caught_up.max(lapsed + self.allowance())
     }
 
-    /// A leader has sent log or a heartbeat.
+    /// Records that log entries or a heartbeat arrived from a leader.
     pub(crate) fn leader_heard(&mut self) {
         self.leader_silence = Some(Duration::ZERO);
     }
 
-    /// Whether this member may stand for election once Raft's own timeout has passed.
+    /// Whether this member may start an election once Raft's own timeout has passed.
     pub(crate) fn may_stand(&self) -> bool {
         self.leader_silence.is_none_or(|silence| silence >= LEADER_SILENCE.max(self.allowance()))
     }
 }
 
-/// What the leader has seen of a volume's writers.
+/// The leader's observations of a volume's writers, used to tell a slow writer from a dead one.
 #[derive(Debug, Default)]
 pub(crate) struct WriterRecord {
-    /// The last renewal that arrived.
+    /// The epoch and arrival time of the last renewal.
     renewed: Option<(VolumeEpoch, Moment)>,
-    /// Until when the last report of a storage node protects a writer.
+    /// The epoch that a storage node last saw committing, and until when that report protects its writer from failover.
     protected: Option<(VolumeEpoch, Moment)>,
-    /// The back-off, and when it was set.
+    /// The extra failover delay, and when it was set.
     back_off: (Duration, Moment),
 }
 
@@ -102,7 +105,7 @@ impl WriterRecord {
         }
     }
 
-    /// The time since the last renewal of `epoch`, unless that was an outage.
+    /// Returns the time since the last renewal of `epoch`, or `None` if there was none or the gap was long enough to be an outage.
     fn gap(&self, epoch: VolumeEpoch, now: Moment) -> Option<Duration> {
         let (_, at) = self.renewed.filter(|(known, _)| *known == epoch)?;
         Some(now.saturating_sub(at)).filter(|gap| *gap <= DELAY_MAX * 2)
@@ -112,7 +115,8 @@ impl WriterRecord {
         self.back_off = (length.max(self.back_off(now)).min(DELAY_MAX), now);
     }
 
-    /// A renewal of the current writer has arrived. True if it shows a false alarm: the lease had lapsed although the writer lives.
+    /// Records a renewal by the current writer. Returns true for a false alarm: the lease had expired although the writer is
+    /// alive.
     pub(crate) fn renews(&mut self, epoch: VolumeEpoch, lease: Duration, now: Moment) -> bool {
         let gap = self.gap(epoch, now).unwrap_or_default();
         self.renewed = Some((epoch, now));
@@ -122,20 +126,20 @@ impl WriterRecord {
         gap >= lease
     }
 
-    /// A writer that was replaced has asked for a renewal. True if that shows a false alarm. On a quiet machine it does not: a writer
-    /// that was paused or cut off had to be replaced.
+    /// Records a renewal attempt by a writer that was already replaced. Returns true if that shows a false alarm. On an idle
+    /// machine it does not, because a paused or partitioned writer had to be replaced.
     pub(crate) fn returns(&mut self, epoch: VolumeEpoch, is_overloaded: bool, now: Moment) -> bool {
         let gap = self.gap(epoch, now).filter(|_| is_overloaded || !self.back_off(now).is_zero());
         gap.inspect(|gap| self.raise((*gap * 3).max(self.back_off(now) * 2), now)).is_some()
     }
 
-    /// A storage node has seen the durable point of the writer of `epoch` rise `at` that moment. The protection is shorter than what
-    /// is left of a lease that is renewed in time, so it never delays the replacement of a writer that dies.
+    /// Records that a storage node saw the durable point of the writer of `epoch` rise at time `at`. The resulting protection is
+    /// shorter than the remainder of a punctually renewed lease, so it never delays the failover from a dead writer.
     pub(crate) fn commits(&mut self, epoch: VolumeEpoch, lease: Duration, at: Moment) {
         self.protected = self.protected.max(Some((epoch, at + lease * 3 / 5)));
     }
 
-    /// When the writer of `epoch`, whose lease lapsed at `lapsed`, counts as lost.
+    /// Returns when the writer of `epoch`, whose lease expired at `lapsed`, is considered dead.
     pub(crate) fn lost_at(&self, epoch: VolumeEpoch, lapsed: Moment) -> Moment {
         let protected = self.protected.filter(|(known, _)| *known == epoch);
         let silent = protected.map_or(lapsed, |(_, until)| until.max(lapsed));
@@ -154,7 +158,7 @@ mod tests {
         Duration::from_millis(ms)
     }
 
-    /// Runs the probe `count` times, each that late, and returns the time then.
+    /// Runs the probe `count` times with the given lateness, and returns the resulting time.
     fn probe(scheduling: &mut Scheduling, mut now: Moment, count: u32, lateness: Duration) -> Moment {
         for _ in 0..count {
             now += PROBE + lateness;
@@ -226,7 +230,7 @@ mod tests {
     #[test]
     fn a_writer_that_commits_is_kept_and_a_dead_one_no_longer_than_its_lease() {
         let mut record = WriterRecord::default();
-        // It dies just before its next renewal is due.
+        // The writer dies just before its next renewal is due.
         record.commits(E, LEASE, LEASE / 3);
         assert_eq!(record.lost_at(E, LEASE), LEASE);
         record.commits(E, LEASE, ms(9000));

@@ -1,4 +1,5 @@
-//! A volume's protection groups in a form that does not grow with their number: most groups lie on the same few sets of nodes.
+//! A run-length encoding of a volume's protection groups. Most groups are on the same few sets of nodes, so its size does not grow
+//! with their number.
 
 use std::collections::BTreeMap;
 
@@ -9,15 +10,15 @@ use crate::PgInfo;
 use crate::api::Reply;
 use crate::{Attended, VolumeInfo};
 
-/// More groups than this are taken for damage.
+/// The maximum number of groups to unpack; a higher count is treated as corruption.
 const GROUPS_MAX: u64 = 1 << 22;
 
-/// See the module. Groups are numbered from 0, in order.
+/// A run-length encoding of a volume's protection groups, which are numbered in order from 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PackedGroups {
-    /// The first group of each kind.
+    /// The distinct group layouts, each represented by the first group that has it.
     layouts: Vec<PgInfo>,
-    /// An index into `layouts`, and how many groups in a row are like that one.
+    /// Pairs of an index into `layouts` and the number of consecutive groups with that layout.
     runs: Vec<(usize, u32)>,
 }
 
@@ -48,7 +49,7 @@ impl PackedGroups {
         packed
     }
 
-    /// The groups; `None` if this was not made by [`PackedGroups::pack`].
+    /// Decodes the groups. Returns `None` if the encoding is invalid.
     #[must_use]
     pub fn unpack(&self) -> Option<Vec<PgInfo>> {
         let count: u64 = self.runs.iter().map(|(_, count)| u64::from(*count)).sum();
@@ -73,14 +74,14 @@ impl Reply {
         }
     }
 
-    /// The same reply for a client that knows [`Reply::Packed`].
+    /// Converts the reply to [`Reply::Packed`] if it contains volumes. The client must support that form.
     pub(crate) fn packed(mut self) -> Reply {
         let pack = |volume: &mut VolumeInfo| PackedGroups::pack(&std::mem::take(&mut volume.pgs));
         let groups: Vec<PackedGroups> = self.volumes_mut().iter_mut().map(pack).collect();
         if groups.is_empty() { self } else { Reply::Packed { reply: Box::new(self), groups } }
     }
 
-    /// Undoes [`Reply::packed`]; `None` if the reply is malformed.
+    /// Reverses [`Reply::packed`]. Returns `None` if the reply is malformed.
     pub(crate) fn unpacked(self) -> Option<Reply> {
         let Reply::Packed { mut reply, groups } = self else { return Some(self) };
         let volumes = Some(reply.volumes_mut()).filter(|volumes| volumes.len() == groups.len())?;

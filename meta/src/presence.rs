@@ -1,10 +1,10 @@
-//! The processes of a cluster as the leader hears them: storage nodes by their heartbeats, engines by their requests, each with
-//! the level of its build. A pure core, in memory only: a new leader listens anew.
+//! Tracks which processes are alive, and the feature level of each: storage nodes by their heartbeats, engines by their requests.
+//! A pure core, held in the leader's memory only, so a new leader starts from scratch.
 //!
-//! What must hold when the cluster's level is raised ([`Presence::decide`]), because what is stored under it cannot be taken
-//! back:
-//! - a silent process counts as one that knows nothing;
-//! - a joining process is noted before it is admitted, so a level decided at the same time counts it or keeps it out.
+//! Raising the cluster's feature level ([`Presence::decide`]) is irreversible. Invariants:
+//! - An unresponsive process is assumed to support no new features.
+//! - A joining process is recorded before it is admitted, so a concurrent level change either takes it into account or excludes
+//!   it.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -21,43 +21,43 @@ use crate::room::Room;
 use crate::state::{MetaState, NodeRecord};
 use crate::{MetaError, Result, Standby};
 
-/// A storage node whose heartbeat is younger lives.
+/// A storage node counts as alive for this long after a heartbeat.
 const ALIVE: Duration = Duration::from_secs(3);
-/// A process that asked to join counts for so long: longer than any request is worked on.
+/// How long a join request is remembered. This is longer than any request takes to process.
 const JOINING: Duration = Duration::from_secs(60);
 
-/// An engine that asked for a volume while another one writes it, and has not asked again for so long, is gone.
+/// How long a standby engine is remembered after its last request for the volume.
 const STANDBY: Duration = Duration::from_secs(10);
 
-/// See the module.
+/// The leader's record of live storage nodes and engines, and of their feature levels.
 #[derive(Debug, Default)]
 pub(crate) struct Presence {
     nodes: BTreeMap<NodeId, Said>,
     rivals: Rivals,
-    /// Storage nodes by the identity of their folder, engines by name.
+    /// Processes that recently asked to join: storage nodes by data folder UUID, engines by name.
     joining: BTreeMap<String, Said>,
-    /// How full storage nodes are, as far as they have said.
+    /// The last disk usage that each storage node reported.
     rooms: BTreeMap<NodeId, Room>,
-    /// Engines that wait for a volume, by volume and name, with when they asked last.
+    /// Standby engines by volume and instance name, with the time of their last request.
     standbys: BTreeMap<(VolumeId, String), (Standby, Moment)>,
-    /// The newest writer of each volume that was heard.
+    /// The epoch and feature level of the newest writer seen for each volume.
     writers: BTreeMap<VolumeId, (VolumeEpoch, Level)>,
-    /// The highest level that was found good here; the group may not have agreed on it yet.
+    /// The highest feature level that this leader has approved. The group may not have committed it yet.
     decided: Level,
 }
 
-/// The last word of a process.
+/// The time, feature level and process ID of the last message from a process.
 #[derive(Clone, Copy, Debug)]
 struct Said {
     at: Moment,
     level: Level,
-    /// Which process that was, where it said so.
+    /// The sender's process ID, if it sent one.
     process: Option<u64>,
 }
 
 impl Presence {
-    /// A process registers as `node`, which is on record. Refused while another process serves as that node elsewhere; this
-    /// member has listened since `led`.
+    /// Checks whether a process may register as the known node `node`. Fails while another process serves as that node at another
+    /// address. `led` is when this member became the leader.
     pub(crate) fn claim(
         &mut self,
         (node, record): (NodeId, &NodeRecord),
@@ -66,7 +66,7 @@ impl Presence {
         now: Moment,
     ) -> Result<()> {
         let said = self.nodes.get(&node);
-        // Two processes cannot listen at one address.
+        // Two processes cannot listen on one address, so the same address means the same node.
         if addr == record.addr || (process.is_some() && said.is_some_and(|said| said.process == process)) {
             return Ok(());
         }
@@ -74,13 +74,14 @@ impl Presence {
         self.rivals.claim(node, (process, addr), (record.addr, heard), now)
     }
 
-    /// A node was registered.
+    /// Records a node's registration, which also counts as a heartbeat.
     pub(crate) fn registered(&mut self, node: NodeId, process: Option<u64>, level: Level, now: Moment) {
         self.nodes.insert(node, Said { at: now, level, process });
     }
 
-    /// A heartbeat, with the process and the address that it registered, if it says. Tells where another process is that wants
-    /// to serve as the same node. A node whose build is too old does not count as living: it would be chosen for new copies.
+    /// Records a heartbeat, which may include the sender's process ID and registered address. Returns the address of any other
+    /// process that claims to be the same node. A node whose build is too old is rejected and does not count as alive, so that it
+    /// is not chosen for new segments.
     pub(crate) fn beat(
         &mut self,
         (node, record): (NodeId, &NodeRecord),
@@ -100,33 +101,34 @@ impl Presence {
         Ok(self.rivals.beat(node, now))
     }
 
-    /// A node has said how full it is.
+    /// Records the disk usage that a node reported.
     pub(crate) fn has_room(&mut self, node: NodeId, room: Room) {
         self.rooms.insert(node, room);
     }
 
-    /// How full the nodes are that have said so.
+    /// Returns the disk usage of the nodes that have reported it.
     pub(crate) fn rooms(&self) -> BTreeMap<NodeId, Room> {
         self.rooms.clone()
     }
 
-    /// Nodes heard lately.
+    /// Returns the nodes with a recent heartbeat.
     pub(crate) fn alive(&self, now: Moment) -> BTreeSet<NodeId> {
         self.nodes.iter().filter(|(_, said)| said.is_fresh(now)).map(|(node, _)| *node).collect()
     }
 
-    /// How long ago `node` was heard, at a leader that listens since `led`.
+    /// Returns the time since the last message from `node`, counting from no earlier than `led`, when this member became the
+    /// leader.
     pub(crate) fn silence(&self, node: NodeId, led: Moment, now: Moment) -> Duration {
         now.saturating_sub(self.nodes.get(&node).map_or(led, |said| said.at.max(led)))
     }
 
-    /// Judges every registered node, at a leader that listens since `led`.
+    /// Classifies every registered node as alive or silent. `led` is when this member became the leader.
     pub(crate) fn heard(&self, state: &MetaState, led: Moment, now: Moment) -> Heard {
         let last = |node: &NodeId| (*node, self.nodes.get(node).map(|said| said.at));
         Heard::judge(state.nodes.keys().map(last), led, now, ALIVE)
     }
 
-    /// Admits a process that is to store or write, unless its build is older than what the cluster uses.
+    /// Admits a storage node or writer, unless its build's `level` is below the level `used` by the cluster.
     pub(crate) fn admit(&mut self, who: &str, level: Level, used: Level, now: Moment) -> Result<()> {
         self.check_build(level, used)?;
         self.joining.retain(|_, said| now.saturating_sub(said.at) < JOINING);
@@ -145,24 +147,24 @@ impl Presence {
         )))
     }
 
-    /// An engine was refused a volume because another one writes it.
+    /// Records a standby: an engine that was denied a volume because another engine is its writer.
     pub(crate) fn waits(&mut self, standby: Standby, now: Moment) {
         self.standbys.retain(|_, (_, at)| now.saturating_sub(*at) < STANDBY);
         self.standbys.insert((standby.volume, standby.instance.clone()), (standby, now));
     }
 
-    /// An engine has got a volume, or has gone.
+    /// Removes a standby, because it has acquired the volume or disconnected.
     pub(crate) fn waits_no_longer(&mut self, volume: VolumeId, instance: &str) {
         self.standbys.remove(&(volume, instance.to_owned()));
     }
 
-    /// Engines that wait for a volume.
+    /// Returns the standby engines that recently requested a volume.
     pub(crate) fn standbys(&self, now: Moment) -> Vec<Standby> {
         let fresh = self.standbys.values().filter(|(_, at)| now.saturating_sub(*at) < STANDBY);
         fresh.map(|(standby, _)| standby.clone()).collect()
     }
 
-    /// A writer was granted `epoch`, or renews it.
+    /// Records the feature level of the writer that was granted or has renewed `epoch`.
     pub(crate) fn writes(&mut self, volume: VolumeId, epoch: VolumeEpoch, level: Level) {
         let entry = self.writers.entry(volume).or_insert((epoch, level));
         if epoch >= entry.0 {
@@ -170,12 +172,12 @@ impl Presence {
         }
     }
 
-    /// What the build of the writer of `epoch` knows, if it was heard here.
+    /// Returns the feature level of the writer of `epoch`, if this leader has heard from it.
     pub(crate) fn writer_level(&self, volume: VolumeId, epoch: VolumeEpoch) -> Option<Level> {
         self.writers.get(&volume).filter(|(known, _)| *known == epoch).map(|(_, level)| *level)
     }
 
-    /// Decides on `level` for the cluster, or names a process that keeps it from that.
+    /// Approves `level` as the cluster's feature level, or describes a process that prevents it.
     pub(crate) fn decide(&mut self, level: Level, state: &MetaState, now: Moment) -> Result<(), String> {
         match self.behind(level, state, now) {
             Some(who) => Err(who),
@@ -186,8 +188,8 @@ impl Presence {
         }
     }
 
-    /// A storage node or engine that has not said that it knows `level`. Not counted: nodes that are silent and hold no copy,
-    /// and engines that gave their volume back. Should they return with an old build they are refused.
+    /// Describes a storage node or engine that is not known to support `level`, if there is one. Silent nodes without segments and
+    /// engines that released their volume are ignored: if they return with an old build, they are rejected.
     fn behind(&self, level: Level, state: &MetaState, now: Moment) -> Option<String> {
         let old = |known: Level| format!("runs a build that knows level {known}");
         let holds_copies = state.segments_per_node();
@@ -239,7 +241,7 @@ mod tests {
         Duration::from_secs(seconds)
     }
 
-    /// Seven nodes, of which the last holds nothing, and a volume that an engine has opened.
+    /// Builds a cluster of seven nodes, the last without segments, and a volume that an engine has opened.
     fn cluster() -> (MetaState, VolumeId) {
         let mut state = MetaState::default();
         let mut apply = |index: u64, command: Command| state.apply(index, &command).0.unwrap();
@@ -257,7 +259,7 @@ mod tests {
         (state, VolumeId(20))
     }
 
-    /// All but the node without copies were heard at second 10, and the engine.
+    /// Returns a `Presence` that heard from the engine and from all nodes with segments at second 10.
     fn heard(state: &MetaState, volume: VolumeId) -> Presence {
         let mut presence = Presence::default();
         for (id, record) in state.nodes.iter().take(6) {
@@ -313,7 +315,7 @@ mod tests {
         assert!(first.decide(NEW, &state, at(11)).unwrap_err().contains("engine late"));
         let mut second = heard(&state, volume);
         second.decide(NEW, &state, at(11)).unwrap();
-        // The group may not have agreed yet.
+        // The old build is rejected even though the group may not have committed the new level yet.
         assert!(matches!(second.admit("engine late", OLD, OLD, at(11)), Err(MetaError::Refused { .. })));
         assert!(second.admit("engine new", NEW, OLD, at(11)).is_ok());
         let (id, record) = state.nodes.last_key_value().unwrap();

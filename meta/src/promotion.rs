@@ -1,21 +1,22 @@
-//! Who becomes the writer next: a pure core, in the leader's memory only.
+//! Chooses a volume's next writer in a failover or switchover: a pure core, held in the leader's memory only.
 //!
-//! Engines that want a volume attend at the metadata leader: each keeps a request there, and says how it stands. Once the writer's
-//! lease has lapsed or was given back, each asks here whether it is its turn ([`Promotions::turn`]).
+//! Engines that want to write a volume are candidates. Each keeps a long-poll request open at the metadata leader and reports its
+//! standing. Once the writer's lease has expired or was released, each request checks whether its candidate is next
+//! ([`Promotions::turn`]).
 //!
-//! | who goes first | why |
+//! | priority | reason |
 //! | --- | --- |
-//! | the one that the writer or an operator named, for [`SUCCESSION`] | a switchover |
-//! | who did not lose the lease lately | an engine that dies after each start must not keep the volume from the others |
+//! | the successor named by the writer or an operator, for [`SUCCESSION`] | a switchover |
+//! | candidates that did not recently lose the lease | an engine that crashes after each start must not keep the volume from the others |
 //! | the lowest tier | the operator's choice |
-//! | the most log, then the largest capacity, then the first name | least to catch up with; any order, but one |
+//! | the most log received, then the largest capacity, then the first name | the least to catch up on; a deterministic tie-break |
 //!
-//! What must hold:
-//! - Nobody is granted a volume while its lease runs. (Safety does not rest on it: a grant compares the epoch.)
-//! - A lease that has lapsed counts as running while there is evidence that its writer is only slow (`overload`).
-//! - What a candidate said before the lease was over counts for nothing: it says anew how it stands. Who does not come back for that
-//!   within a moment is gone.
-//! - Nobody waits for a better candidate for longer than that one is there, and one that fails goes behind the others.
+//! Invariants:
+//! - A volume is not granted while its lease is running. (Safety does not depend on this: a grant compares the epoch.)
+//! - An expired lease counts as running while there is evidence that its writer is merely slow (`overload`).
+//! - A standing reported before the lease ended is ignored: the candidate must report again, and is dropped if it does not do so
+//!   promptly.
+//! - A candidate waits for a better one only while that one is present, and a candidate that fails is ranked last.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -29,86 +30,87 @@ use sextant_redo::{Lsn, VolumeEpoch, VolumeId};
 use crate::lease::{Leases, Moment};
 use crate::overload::WriterRecord;
 
-/// The highest promotion tier, which comes last.
+/// The highest promotion tier, which has the lowest priority.
 pub const TIER_MAX: u8 = 15;
-/// The tier of an engine that does not say.
+/// The promotion tier of an engine that does not specify one.
 pub const TIER_DEFAULT: u8 = 1;
 
-/// The request of a candidate is answered well before then.
+/// How long a candidate counts as present after its request arrives. The request is answered well within this time.
 const ATTENDS: Duration = Duration::from_secs(1);
-/// A candidate that was answered is back by then.
+/// How long a candidate has to send its next request after a reply.
 const RETURN: Duration = Duration::from_millis(100);
-/// An engine of an older build, which asks again and again, is back by then.
+/// How long an engine of an older build, which polls instead of long-polling, has to send its next request.
 const ASKS_AGAIN: Duration = Duration::from_millis(300);
-/// Who heard a writer that can commit within this time does not take its place.
+/// A candidate that heard from a committing writer within this time does not take over from it.
 const SILENCE: Duration = Duration::from_millis(150);
-/// How long the others stand back for the one that was named.
+/// How long other candidates yield to a named successor.
 const SUCCESSION: Duration = Duration::from_secs(1);
-/// How long the wish for a switchover stands, and one that is forced, for which a lease has to lapse.
+/// How long a switchover request stays valid: a normal one, and a forced one, which must wait for a lease to expire.
 const WISH: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(60)];
-/// A writer that has not given its lease back so long after it was asked to is forced.
+/// In a forced switchover, how long the writer has to release its lease before its renewals are rejected.
 const FORCE: Duration = Duration::from_secs(4);
-/// The holder of a lease that was started again gets it at once, but not twice within this time while others attend.
+/// A restarted lease holder regains its lease immediately, but at most once within this time if other candidates are waiting.
 const RESUMED: Duration = Duration::from_secs(10);
-/// For so long it is remembered who lost a lease.
+/// How long the loss of a lease counts against a candidate.
 const REMEMBERED: Duration = Duration::from_secs(60);
 
-/// How a candidate stands, by its own word.
+/// The self-reported state of a candidate writer, by which it is ranked for promotion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Standing {
-    /// Promotion tier, 0 to [`TIER_MAX`]: the lowest comes first.
+    /// The promotion tier, 0 to [`TIER_MAX`]. The lowest tier is promoted first.
     pub tier: u8,
-    /// How much it can do, in a unit that all engines share: bytes of its page cache.
+    /// The engine's capacity, measured as the size of its page cache in bytes.
     pub capacity: u64,
-    /// The last log that it received from the writer; 0 if it follows none.
+    /// The last LSN that the candidate received from the writer; 0 if it does not follow a writer.
     pub received: Lsn,
-    /// For how long it has heard no writer that can commit, in milliseconds; `None` if it does not listen to one.
+    /// The time in milliseconds since the candidate last heard from a writer that can commit; `None` if it does not follow a
+    /// writer.
     pub unheard_ms: Option<u64>,
 }
 
 impl Standing {
-    /// An engine that follows no writer.
+    /// Returns the standing of an engine that does not follow a writer.
     #[must_use]
     pub fn waiting(tier: u8, capacity: u64) -> Standing {
         Standing { tier, capacity, received: Lsn(0), unheard_ms: None }
     }
 }
 
-/// A lease that is over.
+/// A writer lease that has expired or was released, so that the volume can be granted again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Free<'a> {
-    /// The newest epoch.
+    /// The volume's current epoch.
     pub epoch: VolumeEpoch,
-    /// Since when.
+    /// When the lease ended.
     pub since: Moment,
-    /// Whose lease lapsed; `None` if it was given back, or never was one.
+    /// The instance whose lease expired; `None` if the lease was released or never existed.
     pub lapsed: Option<&'a str>,
 }
 
-/// Whether a candidate gets the volume.
+/// The decision on whether a candidate is promoted now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Turn {
-    /// Yes.
+    /// The candidate is granted the volume.
     Yours,
-    /// Another one may be better. Ask again then, or when something changes.
+    /// Another candidate may be better. Check again at this time, or when something changes.
     Later(Moment),
-    /// It must say anew how it stands.
+    /// The candidate must report its standing again.
     TellAnew,
 }
 
-/// What the writer is to be told when it renews its lease.
+/// The pending switchover, if any, to report to the writer when it renews its lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wish<'a> {
-    /// To go on.
+    /// No switchover is pending.
     None,
-    /// To hand the volume over to this instance.
+    /// The writer should hand the volume over to this instance.
     HandOver(&'a str),
-    /// Nothing: it was asked for long enough, and its lease is to lapse.
+    /// The writer has ignored a forced switchover to this instance for too long, so its lease is no longer renewed.
     Force(&'a str),
 }
 
-/// See the module.
+/// The leader's state for choosing the next writer of each volume.
 #[derive(Debug, Default)]
 pub struct Promotions {
     volumes: BTreeMap<VolumeId, Race>,
@@ -120,27 +122,27 @@ struct Race {
     candidates: BTreeMap<String, Candidate>,
     next: Option<Next>,
     given_back: Option<GivenBack>,
-    /// Who lost a lease, and when it lapsed.
+    /// The instances that recently lost a lease, and when it expired.
     lost: BTreeMap<String, Moment>,
     resumed: Option<Moment>,
-    /// The last change of the writer, in words.
+    /// A description of the last change of writer.
     takeover: Option<String>,
     writers: WriterRecord,
-    /// Until when the leader's own lateness excuses a lease that has lapsed.
+    /// The time until which an expired lease is attributed to the leader's own scheduling delay.
     excused: Moment,
 }
 
 #[derive(Debug)]
 struct Candidate {
     standing: Standing,
-    /// Which of its requests said so.
+    /// The number of the request that reported `standing`.
     word: u64,
     said: Moment,
-    /// It counts until then.
+    /// The time until which the candidate counts as present.
     until: Moment,
 }
 
-/// Who was named.
+/// The successor named for a switchover.
 #[derive(Debug)]
 struct Next {
     name: String,
@@ -156,7 +158,7 @@ struct GivenBack {
     at: Moment,
 }
 
-/// The best comes first.
+/// A candidate's sort key; the lowest is promoted first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Rank<'a> {
     lost: Option<Moment>,
@@ -171,7 +173,7 @@ impl Candidate {
         now < self.until
     }
 
-    /// Until when it counts as one that hears a writer, if it does.
+    /// Returns the time until which the candidate counts as still hearing from a writer, if it does.
     fn hears_until(&self) -> Option<Moment> {
         let unheard = Duration::from_millis(self.standing.unheard_ms?);
         (unheard < SILENCE).then(|| self.said + (SILENCE - unheard))
@@ -196,7 +198,7 @@ impl Race {
         }
     }
 
-    /// When the writer whose lease lapsed at `lapsed` counts as lost. An operator who forces a promotion does not wait.
+    /// Returns when the writer whose lease expired at `lapsed` is considered dead. A forced switchover gets no grace period.
     fn lost_at(&self, epoch: VolumeEpoch, lapsed: Moment, now: Moment) -> Moment {
         if self.next.as_ref().is_some_and(|next| next.forced && next.stands(epoch, now)) {
             return lapsed;
@@ -210,13 +212,13 @@ impl Race {
 }
 
 impl Promotions {
-    /// A candidate's request has come, which hangs from now on. Returns its number.
+    /// Records the arrival of a candidate's long-poll request, and returns the request's number.
     pub fn attends(&mut self, volume: VolumeId, name: &str, standing: Standing, now: Moment) -> u64 {
         self.hear(volume, name, standing, now, now + ATTENDS)
     }
 
-    /// An engine asks for the volume without attending, as older builds do: it says nothing of itself, and comes again. Returns the
-    /// lease that is over if it is its turn, `None` if it holds the lease itself; else how long it is to wait.
+    /// Handles a plain acquire request, as older builds send it: the engine reports no standing and polls. Returns the ended lease
+    /// if the engine is next, `None` if it already holds the lease, and otherwise the time to wait as the error.
     pub fn asks<'a>(
         &mut self,
         leases: &Leases,
@@ -246,14 +248,15 @@ impl Promotions {
         self.words
     }
 
-    /// Request `word` was answered, and the next one is expected.
+    /// Records that request number `word` was answered, so the candidate must send its next request soon.
     pub fn answered(&mut self, volume: VolumeId, name: &str, word: u64, now: Moment) {
         if let Some(candidate) = self.candidate(volume, name).filter(|candidate| candidate.word == word) {
             candidate.until = now + RETURN;
         }
     }
 
-    /// The connection of request `word` is gone. Whether the candidate is: it may have come back by another one.
+    /// Records that the connection of request number `word` has closed. Returns whether the candidate was removed; it stays if it
+    /// has sent a newer request.
     pub fn left(&mut self, volume: VolumeId, name: &str, word: u64) -> bool {
         let is_gone = self.candidate(volume, name).is_some_and(|candidate| candidate.word == word);
         if is_gone {
@@ -270,17 +273,18 @@ impl Promotions {
         self.volumes.entry(volume).or_default()
     }
 
-    /// What has been seen of a volume's writers.
+    /// Returns the leader's observations of a volume's writers.
     pub(crate) fn writers(&mut self, volume: VolumeId) -> &mut WriterRecord {
         &mut self.race(volume).writers
     }
 
-    /// The leader runs late itself, so the volume's writer does not count as lost before `until`.
+    /// Records that the leader itself is running late, so the volume's writer is not considered dead before `until`.
     pub(crate) fn excuse(&mut self, volume: VolumeId, until: Moment) {
         self.race(volume).excused = until;
     }
 
-    /// Whether the lease of `epoch`, which `holder` was granted and has not given back, is over; else how long it runs.
+    /// Returns the ended lease of `epoch`, or its remaining time as the error. `holder` is the instance that was granted the
+    /// lease, unless it has released it.
     pub fn free<'a>(
         &self,
         leases: &Leases,
@@ -299,7 +303,7 @@ impl Promotions {
         Ok(Free { epoch, since, lapsed: None })
     }
 
-    /// Whether it is `name`'s turn to write.
+    /// Decides whether candidate `name` becomes the writer now.
     #[must_use]
     pub fn turn(&self, volume: VolumeId, name: &str, free: Free<'_>, now: Moment) -> Turn {
         let Some(race) = self.volumes.get(&volume) else { return Turn::TellAnew };
@@ -326,7 +330,7 @@ impl Promotions {
             if candidate.said >= free.since {
                 return candidate.hears_until().is_none() && rank < our_rank;
             }
-            // How much log it has by now is not known.
+            // This candidate's standing is stale, so its current log position is unknown.
             match candidate.standing.unheard_ms {
                 Some(_) => (rank.lost, rank.tier) <= (our_rank.lost, our_rank.tier),
                 None => rank < our_rank,
@@ -339,7 +343,7 @@ impl Promotions {
         }
     }
 
-    /// Whether the instance whose lease runs, and that was started again, gets it at once.
+    /// Whether a restarted lease holder may regain its running lease immediately.
     #[must_use]
     pub fn resumes(&self, volume: VolumeId, name: &str, now: Moment) -> bool {
         let Some(race) = self.volumes.get(&volume) else { return true };
@@ -347,7 +351,7 @@ impl Promotions {
         is_first || race.there(now).all(|(other, _)| other == name)
     }
 
-    /// `name` was granted the volume. `free` is the lease that was over, `None` if `name` held it itself.
+    /// Records that `name` was granted the volume. `free` is the ended lease, or `None` if `name` already held the lease.
     pub fn granted(&mut self, volume: VolumeId, name: &str, free: Option<Free<'_>>, now: Moment) {
         let race = self.race(volume);
         race.candidates.remove(name);
@@ -373,14 +377,14 @@ impl Promotions {
         race.takeover = Some(format!("{name} follows {before} after epoch {}: {why}", free.epoch));
     }
 
-    /// `name` was to be granted the volume and could not take it: it goes behind the others.
+    /// Records that `name` could not be granted the volume, which ranks it after the other candidates.
     pub fn failed(&mut self, volume: VolumeId, name: &str, now: Moment) {
         let lost = &mut self.race(volume).lost;
         lost.retain(|_, at| now.saturating_sub(*at) < REMEMBERED);
         lost.insert(name.to_owned(), now);
     }
 
-    /// `by` gives the lease of `epoch` back, to `successor` if it names one.
+    /// Records that `by` released the lease of `epoch`, optionally naming a `successor`.
     pub fn gives_back(
         &mut self,
         volume: VolumeId,
@@ -395,12 +399,13 @@ impl Promotions {
         }
     }
 
-    /// An operator wants `name` to write in the place of the holder of `epoch`; with `force` also if that one does not answer.
+    /// Records an operator's request to switch over from the holder of `epoch` to `name`. With `force`, it proceeds even if the
+    /// holder does not respond.
     pub fn wishes(&mut self, volume: VolumeId, (epoch, name): (VolumeEpoch, &str), force: bool, now: Moment) {
         self.race(volume).next = Some(Next { name: name.to_owned(), epoch, asked: now, forced: force });
     }
 
-    /// What the holder of `epoch` is to be told.
+    /// Returns the pending switchover to report to the holder of `epoch`.
     #[must_use]
     pub fn wish(&self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) -> Wish<'_> {
         let next = self.volumes.get(&volume).and_then(|race| race.next.as_ref());
@@ -411,7 +416,7 @@ impl Promotions {
         }
     }
 
-    /// Who attends, the best first.
+    /// Returns the present candidates, best first.
     #[must_use]
     pub fn candidates(&self, volume: VolumeId, now: Moment) -> Vec<&str> {
         let Some(race) = self.volumes.get(&volume) else { return Vec::new() };
@@ -421,13 +426,13 @@ impl Promotions {
         ranks.into_iter().map(|rank| rank.name).collect()
     }
 
-    /// The last change of the writer in words, if it was decided here.
+    /// Returns a description of the last change of writer, if this leader decided it.
     #[must_use]
     pub fn takeover(&self, volume: VolumeId) -> Option<&str> {
         self.volumes.get(&volume)?.takeover.as_deref()
     }
 
-    /// This member leads no longer: what it heard is worth nothing.
+    /// Discards all state, because this member is no longer the leader.
     pub fn step_down(&mut self) {
         self.volumes.clear();
     }

@@ -1,93 +1,93 @@
-//! Volumes of other regions that a volume has to do with.
+//! The metadata of cross-region replication.
 
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
 use sextant_redo::{ClusterId, Lsn, VolumeEpoch, VolumeId};
 
-/// What a volume has to do with those of other regions.
+/// A volume's cross-region replication state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Region {
-    /// The volume whose log this one takes. Without one it is written here.
+    /// The upstream volume whose log this volume replicates. `None` if the volume is writable in this region.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub follows: Option<Upstream>,
-    /// The volume that this one followed until it was promoted.
+    /// The upstream volume that this volume replicated until it was promoted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left: Option<Left>,
-    /// Commits are answered only while a follower lacks nothing that is older, in milliseconds.
+    /// The recovery point objective in milliseconds: commits are acknowledged only while a follower has all log older than this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rpo_ms: Option<u64>,
 }
 
 impl Region {
-    /// Whether there is nothing to tell; for serde.
+    /// Whether the state is empty, so that serialization can omit it.
     #[must_use]
     pub fn is_none(&self) -> bool {
         *self == Region::default()
     }
 }
 
-/// A volume that is followed, and where it is found.
+/// The source volume of cross-region replication, and how to reach it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Upstream {
-    /// Its cluster.
+    /// The upstream cluster.
     pub cluster: ClusterId,
-    /// Which volume there.
+    /// The volume's ID in the upstream cluster.
     pub volume: VolumeId,
-    /// Its name.
+    /// The volume's name in the upstream cluster.
     pub name: String,
-    /// Metadata processes of that cluster.
+    /// The addresses of the upstream cluster's metadata members.
     pub meta: Vec<SocketAddr>,
-    /// The archive of its storage nodes.
+    /// The address of the upstream cluster's archive.
     pub archive: String,
-    /// From here on the follower is a copy: it began with the pages as of this point, or had the same log up to it. `None`: a volume that
-    /// was written here is to follow, and nobody has looked yet whether the other one has all of its log.
+    /// The LSN from which the follower is a copy: it started with the pages as of this LSN, or had the same log up to it. `None`
+    /// if a formerly writable volume is to become a follower and it has not been checked yet that the upstream has all of its log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub begins: Option<Lsn>,
-    /// The follower is to be promoted: its engine takes no more log.
+    /// Whether the follower is being promoted, so that its engine accepts no more log.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub ends: bool,
 }
 
-/// Where a volume left the one that it followed.
+/// The point at which a promoted volume diverged from its former upstream.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Left {
-    /// The other one's cluster.
+    /// The former upstream's cluster.
     pub cluster: ClusterId,
-    /// Which volume there.
+    /// The former upstream's volume ID.
     pub volume: VolumeId,
-    /// Up to here both have the same log.
+    /// The LSN up to which both volumes have the same log.
     pub lsn: Lsn,
 }
 
-/// A change of what a volume has to do with other regions.
+/// A change to a volume's cross-region replication state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum RegionChange {
-    /// A volume that was written here follows from now on. Its writer hands it over.
+    /// Turns a writable volume into a follower of this upstream. Its writer hands the volume over.
     Follow(Upstream),
-    /// The engine that follows has found that the other volume has all log up to here.
+    /// Reports that the following engine has verified that the upstream has all of this volume's log.
     Begins {
-        /// As granted.
+        /// The volume epoch granted to the engine.
         epoch: VolumeEpoch,
-        /// This volume's end.
+        /// The end of this volume's log.
         lsn: Lsn,
     },
-    /// The volume is to be written here.
+    /// Requests that the follower become writable in this region.
     Promote,
-    /// The engine that followed has stopped: the volume can be written.
+    /// Reports that the following engine has stopped replicating, so the volume is now writable.
     Leave {
-        /// As granted.
+        /// The volume epoch granted to the engine.
         epoch: VolumeEpoch,
-        /// This volume's end.
+        /// The end of this volume's log.
         lsn: Lsn,
     },
-    /// Sets [`Region::rpo_ms`].
+    /// Sets the recovery point objective, [`Region::rpo_ms`].
     Bound {
-        /// `None`: no bound.
+        /// The objective in milliseconds; `None` removes it.
         rpo_ms: Option<u64>,
     },
 }

@@ -1,10 +1,11 @@
-//! How the Raft group gets from the members that it has to those that operators want ([`crate::state::Roster`]): a pure decision, one
-//! step at a time. The leader takes it again and again, so a change that a dead leader left half-done is finished by the next one.
+//! Plans Raft membership changes: a pure function that returns the next step from the current members towards those that operators
+//! requested ([`crate::state::Roster`]). The leader evaluates it repeatedly, so a change that a dead leader left half-done is
+//! finished by the next leader.
 //!
-//! What must hold:
-//! - who joins votes only once it has the log, and who is replaced votes until then;
-//! - no step leaves a group whose living members are no majority;
-//! - a leader that is to leave hands over first.
+//! Invariants:
+//! - A new member votes only once it has the log, and the member that it replaces votes until then.
+//! - No step leaves the group without a live majority.
+//! - A leader that is being removed transfers leadership first.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -12,40 +13,40 @@ use std::collections::BTreeSet;
 
 use crate::state::Roster;
 
-/// The Raft group as its leader knows it.
+/// The leader's view of the Raft group's membership.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Grouped {
     pub(crate) leader: u64,
-    /// Members that vote; while the votes change, those of both sides.
+    /// The voters. During a joint configuration, these are the voters of both sides.
     pub(crate) voters: BTreeSet<u64>,
-    /// Members that take log and do not vote.
+    /// The members that receive the log but do not vote.
     pub(crate) learners: BTreeSet<u64>,
-    /// Whether a change of the votes was begun and not finished.
+    /// Whether the group is in a joint configuration, that is, a change of voters is unfinished.
     pub(crate) is_joint: bool,
-    /// Members that have nearly all log.
+    /// The members that have nearly all of the log.
     pub(crate) up_to_date: BTreeSet<u64>,
-    /// Members that were heard lately, the leader among them.
+    /// The members that responded recently, including the leader.
     pub(crate) alive: BTreeSet<u64>,
 }
 
-/// What to do next.
+/// One step of a Raft membership change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// Finish the change of the votes that was begun.
+    /// Finish the change of voters that is in progress.
     Finish,
-    /// Send the log to a member that joins.
+    /// Add a joining member as a learner, so that it receives the log.
     Learn(u64),
-    /// Let it vote, in the place of another one if there is one.
+    /// Promote `new` to voter, replacing `old` if given.
     Vote { new: u64, old: Option<u64> },
-    /// Let somebody else lead.
+    /// Transfer leadership to this member.
     HandOver(u64),
-    /// Take a member out.
+    /// Remove this member.
     Drop(u64),
-    /// All is as it was wanted: put it on record.
+    /// The membership is as requested; record that the change is complete.
     Settle,
 }
 
-/// The next step, if any can be taken now.
+/// Returns the next step, if one can be taken now.
 pub(crate) fn next(roster: &Roster, group: &Grouped) -> Option<Step> {
     roster.pending()?;
     if group.is_joint {
@@ -77,22 +78,23 @@ pub(crate) fn next(roster: &Roster, group: &Grouped) -> Option<Step> {
     Some(Step::Settle)
 }
 
-/// Who votes once `new` does and `old` does not.
+/// Returns the voters after adding `new` and removing `old`.
 pub(crate) fn votes_after(voters: &BTreeSet<u64>, new: Option<u64>, old: Option<u64>) -> BTreeSet<u64> {
     voters.iter().copied().chain(new).filter(|id| Some(*id) != old).collect()
 }
 
-/// Whether the living ones among `voters` can decide.
+/// Whether a majority of `voters` is alive.
 pub(crate) fn has_quorum(voters: &BTreeSet<u64>, alive: &BTreeSet<u64>) -> bool {
     may_fail(voters, alive).is_some()
 }
 
-/// How many more members may fail; `None` where too many have.
+/// Returns how many more voters may fail without losing the quorum, or `None` if it is already lost.
 pub(crate) fn may_fail(voters: &BTreeSet<u64>, alive: &BTreeSet<u64>) -> Option<usize> {
     voters.intersection(alive).count().checked_sub(voters.len() / 2 + 1)
 }
 
-/// The step after which `after` vote and `leaves` does not, once that is safe and the leader is another one.
+/// Returns `step` if the resulting voters `after` have a live quorum. If `leaves` is the leader, returns a leadership transfer
+/// instead.
 fn take(group: &Grouped, after: &BTreeSet<u64>, leaves: Option<u64>, step: Step) -> Option<Step> {
     if !has_quorum(after, &group.alive) {
         return None;
@@ -113,7 +115,7 @@ mod tests {
         ids.iter().copied().collect()
     }
 
-    /// A group that applies the steps, and a roster that wants something.
+    /// A simulated group that applies the steps, and the roster that it should reach.
     struct Play {
         roster: Roster,
         group: Grouped,

@@ -1,10 +1,10 @@
-//! Which silent storage nodes the leader replaces by itself: a pure decision over the state and what the leader has
-//! heard. It only begins and reverts replacements; writers bring successors up to date and finish.
+//! Decides which unresponsive storage nodes the leader replaces automatically: a pure function of the state and of node liveness.
+//! It only begins and reverts replacements; writers bring the new segments up to date and finish them.
 //!
-//! What must hold:
-//! - one replacement at a time in a group, and few in a cluster: copying must not crowd out what still works;
-//! - a node that is heard again before its successor is hydrated stays, and the successor goes;
-//! - what an operator began is the operator's: it is neither reverted nor counted here.
+//! Invariants:
+//! - At most one replacement runs per protection group, and few per cluster, so that copying does not overload the healthy nodes.
+//! - If a node returns before its replacement is hydrated, the node stays and the replacement is reverted.
+//! - Replacements started by an operator are neither reverted nor counted here.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -16,20 +16,20 @@ use sextant_redo::{AzId, NodeId, PgId, VolumeId};
 use crate::Replacement;
 use crate::state::{Command, MetaState, PgRecord};
 
-/// Replacements under way at a time that the leader began by itself.
+/// The maximum number of concurrent automatic replacements.
 pub const AUTOMATIC_MAX: usize = 8;
 
-/// What the leader knows of the storage nodes.
+/// The leader's view of which storage nodes are alive.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Heard {
-    /// Nodes that live.
+    /// The nodes with a recent heartbeat.
     pub alive: BTreeSet<NodeId>,
-    /// How long the others have said nothing while this leader listened.
+    /// For every other node, how long it has been silent during this leader's term.
     pub silent: BTreeMap<NodeId, Duration>,
 }
 
 impl Heard {
-    /// Judges each node by when it was heard last (if ever), at a leader that listens since `led`.
+    /// Classifies each node by the time of its last heartbeat, if any. `led` is when this member became the leader.
     #[must_use]
     pub fn judge(
         nodes: impl Iterator<Item = (NodeId, Option<Duration>)>,
@@ -54,7 +54,8 @@ impl Heard {
     }
 }
 
-/// The steps to take now. Each names the membership epoch that it was decided on, so one that comes late is refused.
+/// Returns the replacement commands to propose now. Each names the membership epoch on which it is based, so a stale command is
+/// rejected.
 #[must_use]
 pub fn decide(state: &MetaState, heard: &Heard, after: Duration) -> Vec<Command> {
     let lost = lost_nodes(state, heard, after);
@@ -87,13 +88,14 @@ pub fn decide(state: &MetaState, heard: &Heard, after: Duration) -> Vec<Command>
     steps
 }
 
-/// A replacement that the leader began and that came to nothing: the old node is back, or its successor is gone too.
+/// Whether an unfinished automatic replacement should be reverted, because the old node is back or the new node is dead too.
 fn is_void(replacement: &Replacement, heard: &Heard, after: Duration) -> bool {
     let Replacement { old, new, hydrated, automatic } = *replacement;
     automatic && !hydrated && (heard.alive.contains(&old) || heard.dead(new, after))
 }
 
-/// Nodes that are lost, unless all of their zone are: nobody succeeds these, and each of very many groups would ask in vain.
+/// Returns the dead nodes, except those in a zone with no live node. These cannot be replaced, so searching on behalf of every
+/// group would be wasted work.
 fn lost_nodes(state: &MetaState, heard: &Heard, after: Duration) -> BTreeSet<NodeId> {
     let zone = |node: &NodeId| state.nodes.get(node).map(|node| node.az);
     let living: BTreeSet<AzId> = heard.alive.iter().filter_map(zone).collect();
@@ -101,7 +103,7 @@ fn lost_nodes(state: &MetaState, heard: &Heard, after: Duration) -> BTreeSet<Nod
     dead.filter(|node| zone(node).is_some_and(|az| living.contains(&az))).copied().collect()
 }
 
-/// Finds a member that is lost and can be succeeded.
+/// Finds a dead member of the group for which a replacement node is available.
 fn find_lost_member(
     (state, load): (&MetaState, &BTreeMap<NodeId, usize>),
     at: (VolumeId, PgId),
@@ -133,7 +135,7 @@ mod tests {
     const AFTER: Duration = Duration::from_secs(300);
     const VOLUME: VolumeId = VolumeId(100);
 
-    /// A volume of `groups` groups over `per_az` nodes in each zone, whose ids are 10 times the zone plus a number.
+    /// Builds a volume of `groups` groups over `per_az` nodes per zone. A node's id is 10 times its zone plus its number.
     fn state(per_az: u64, groups: u32) -> MetaState {
         let mut state = MetaState::default();
         let mut apply = |index, command| state.apply(index, &command).0.expect("applies");

@@ -1,8 +1,9 @@
-//! Two live processes with one node id: a copy of a storage node's data folder was started. The process that serves stays, the
-//! other one is refused, and both log it. A pure core.
+//! Detects two live processes with one node id, which happens when a copy of a storage node's data folder is started. The serving
+//! process stays, the other is rejected, and both log the conflict. A pure core.
 //!
-//! A node that was started again at another address looks the same at first. So a process that registers a known node from
-//! elsewhere waits until the process on record has been silent for [`GONE`], and is refused if that one keeps speaking.
+//! At first, a node that restarted at another address looks the same. A process that registers a known node from a new address
+//! therefore waits until the registered process has been silent for [`GONE`], and is rejected if that process keeps sending
+//! heartbeats.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -15,33 +16,33 @@ use sextant_redo::NodeId;
 use crate::lease::Moment;
 use crate::{MetaError, Result};
 
-/// After four missed heartbeats a process is taken to be gone.
+/// The silence after which a process is presumed dead: four missed heartbeats.
 const GONE: Duration = Duration::from_secs(2);
-/// Heartbeats after another one's first attempt that prove that both live. One alone may have been on its way when its sender
-/// was killed.
+/// The number of heartbeats after a duplicate's first attempt that prove that both processes are alive. A single heartbeat may
+/// have been in flight when its sender was killed.
 const PROOF: u32 = 2;
-/// A process that waits asks again well within this time; after it another one may ask from the same address.
+/// A waiting process retries well within this time. A later attempt from the same address may come from a different process.
 const AGAIN: Duration = Duration::from_secs(1);
-/// For so long the process that serves hears of the other one.
+/// How long the serving process is notified of a duplicate after the duplicate's last attempt.
 const TOLD: Duration = Duration::from_secs(60);
 
-/// Processes that wanted the place of one that is there, by node.
+/// The processes that tried to register as a node that is already running, by node.
 #[derive(Debug, Default)]
 pub(crate) struct Rivals(BTreeMap<NodeId, Rival>);
 
 #[derive(Debug)]
 struct Rival {
-    /// Its number, where it says so, and its address.
+    /// The duplicate's process ID, if it sent one, and its address.
     process: (Option<u64>, SocketAddr),
-    /// Its last attempt.
+    /// The time of the duplicate's last attempt.
     at: Moment,
-    /// Heartbeats of the process on record since its first one.
+    /// The number of heartbeats from the registered process since the duplicate's first attempt.
     beats: u32,
 }
 
 impl Rivals {
-    /// Decides about a process that registers as `node`, whose process on record is at `recorded` and was heard at `heard`. An
-    /// answer that may be asked for again means that it is not known yet whether that one lives.
+    /// Decides whether a process may register as `node`, whose registered process is at `recorded` and was last heard at `heard`.
+    /// A retryable error means that it is not known yet whether the registered process is alive.
     pub(crate) fn claim(
         &mut self,
         node: NodeId,
@@ -56,7 +57,8 @@ impl Rivals {
         }
         let addr = process.1;
         let rival = self.0.entry(node).or_insert(Rival { process, at: now, beats: 0 });
-        // Each process is judged by what is heard after it came: the one on record may have ended since the last one's attempt.
+        // Restart the count for a new claimant, because the registered process may have exited since the previous claimant's
+        // attempt.
         if rival.process != process || now.saturating_sub(rival.at) > AGAIN {
             *rival = Rival { process, at: now, beats: 0 };
         }
@@ -73,7 +75,7 @@ impl Rivals {
         )))
     }
 
-    /// The process on record was heard. Tells where another one is that wants its place.
+    /// Records a heartbeat from the registered process. Returns the address of a confirmed duplicate, if there is one.
     pub(crate) fn beat(&mut self, node: NodeId, now: Moment) -> Option<SocketAddr> {
         let rival = self.0.get_mut(&node)?;
         if now.saturating_sub(rival.at) > TOLD {

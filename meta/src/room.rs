@@ -1,8 +1,9 @@
-//! Which storage nodes get new copies first: those with room and few copies for their size. A pure decision of the leader, which alone
-//! hears how full disks are. It names its choice to the state machine as the nodes that live ([`crate::state::Command::AddPg`]), so
-//! nothing about room is in the log.
+//! Ranks storage nodes for the placement of new segments, preferring nodes with free space and few segments for their size. This
+//! is a pure decision of the leader, which alone receives disk usage reports. It passes its choice to the state machine as the set
+//! of live nodes ([`crate::state::Command::AddPg`]), so disk usage never enters the log.
 //!
-//! What must hold: it only orders. A zone whose nodes are all nearly full gets copies all the same, since a volume must be able to grow.
+//! Invariant: the ranking only orders nodes. A zone whose nodes are all nearly full still gets segments, because a volume must be
+//! able to grow.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -13,16 +14,14 @@ use sextant_redo::{AzId, NodeId, PgId, VolumeId};
 
 use crate::state::{AZS, COPIES_PER_AZ, MetaState};
 
-/// A node with less room than this part of its disk is nearly full.
+/// A node counts as nearly full if its free space is less than its disk size divided by this number.
 const SCARCE_PART: u64 = 10;
 
-/// The file system under a storage node's data folder.
+/// The size and free space of the file system that holds a storage node's data folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Room {
-    /// Its size.
     pub total_bytes: u64,
-    /// What is free.
     pub free_bytes: u64,
 }
 
@@ -32,40 +31,38 @@ impl Room {
     }
 }
 
-/// Why a node comes where it does. The best first.
+/// A storage node's suitability for new segments, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Fitness {
-    /// It gets copies.
+    /// The node is healthy and has free space.
     Able,
-    /// Less than a tenth of its disk is free.
+    /// Less than a tenth of the node's disk is free.
     NearlyFull,
-    /// An operator works on it.
+    /// The node is in a maintenance window.
     Maintenance,
-    /// An operator gives it up.
+    /// An operator is draining the node.
     Draining,
-    /// It is not heard.
+    /// The node is not sending heartbeats.
     Silent,
 }
 
-/// A storage node as a place for new copies.
+/// A storage node's entry in the placement ranking for new segments.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Place {
-    /// The node.
     pub node: NodeId,
-    /// Its zone.
     pub az: AzId,
-    /// Why it comes where it does.
+    /// The node's suitability, which is the primary sort key within its zone.
     pub fitness: Fitness,
-    /// Copies that it has.
+    /// The number of segments on the node.
     pub copies: usize,
-    /// How full it is, where it has said so.
+    /// The node's disk usage, if it has reported it.
     pub room: Option<Room>,
-    /// The next protection group of a volume without special needs gets a copy here.
+    /// Whether the next protection group of a volume without placement constraints would get a segment on this node.
     pub is_next: bool,
 }
 
-/// All nodes, zone by zone, the best of each first.
+/// Returns all nodes sorted by zone, and best first within each zone.
 pub(crate) fn rank(
     state: &MetaState,
     alive: &BTreeSet<NodeId>,
@@ -91,11 +88,11 @@ pub(crate) fn rank(
             is_next: false,
         })
         .collect();
-    // Of disks that are not known all count as equally large.
+    // Treat a disk of unknown size as being as large as the largest known disk.
     let largest = rooms.values().map(|room| room.total_bytes).max().unwrap_or(1).max(1);
     let size = |place: &Place| place.room.map_or(largest, |room| room.total_bytes.max(1));
     places.sort_by(|a, b| {
-        // Copies for each byte of disk, one more counted, so that of two empty nodes the larger one comes first.
+        // Compare segments per byte of disk, counting one extra segment so that the larger of two empty nodes comes first.
         let weight = |one: &Place, other: &Place| (one.copies as u128 + 1) * u128::from(size(other));
         let load = weight(a, b).cmp(&weight(b, a));
         (a.az, a.fitness).cmp(&(b.az, b.fitness)).then(load).then(a.node.cmp(&b.node))
@@ -109,8 +106,8 @@ pub(crate) fn rank(
     places
 }
 
-/// The living nodes that a new group is to be placed among: the best of each zone, as far as they may hold it. All of them where a zone
-/// has too few, so that a refusal counts them.
+/// Returns the live nodes on which to place a new group: the best of each zone for which `may_hold` is true. If a zone has too
+/// few, returns all live nodes, so that the resulting error can count them.
 pub(crate) fn best(ranked: &[Place], may_hold: impl Fn(NodeId) -> bool) -> BTreeSet<NodeId> {
     let mut chosen: BTreeMap<AzId, Vec<NodeId>> = BTreeMap::new();
     for place in ranked.iter().filter(|place| place.fitness != Fitness::Silent && may_hold(place.node)) {
@@ -127,8 +124,8 @@ pub(crate) fn best(ranked: &[Place], may_hold: impl Fn(NodeId) -> bool) -> BTree
     }
 }
 
-/// The nodes for the first group of a branch. A restore must work while a zone is down, so silent nodes fill the places that living ones
-/// cannot, as long as a write quorum lives. They get their copies when they return, as those of a volume that grows.
+/// Returns the nodes for the first group of a branch. A restore must work while a zone is down, so unresponsive nodes fill the
+/// remaining slots, provided that a write quorum is alive. They get their segments when they return, as when a volume grows.
 pub(crate) fn best_for_branch(ranked: &[Place], may_hold: impl Fn(NodeId) -> bool) -> BTreeSet<NodeId> {
     let mut chosen: BTreeMap<AzId, Vec<&Place>> = BTreeMap::new();
     for is_silent in [false, true] {
@@ -149,8 +146,8 @@ pub(crate) fn best_for_branch(ranked: &[Place], may_hold: impl Fn(NodeId) -> boo
     best(ranked, may_hold)
 }
 
-/// The living nodes that the successor of `old` is to be chosen among: the best one that can succeed, or all of them where none can, so
-/// that the refusal counts them.
+/// Returns the live nodes from which to choose the replacement for `old`: the best eligible node or, if there is none, all live
+/// nodes, so that the resulting error can count them.
 pub(crate) fn best_successor(
     state: &MetaState,
     ranked: &[Place],
@@ -160,7 +157,7 @@ pub(crate) fn best_successor(
     let zone = state.nodes.get(&old).map(|node| node.az);
     let alive = || ranked.iter().filter(|place| place.fitness != Fitness::Silent);
     let candidates = alive().filter(|place| Some(place.az) == zone).map(|place| BTreeSet::from([place.node]));
-    // Each is asked for alone, so their loads do not matter.
+    // Each candidate is checked on its own, so node loads are irrelevant here.
     let mut able = candidates.filter(|one| state.successor_by(&BTreeMap::new(), at, old, one).is_ok());
     able.next().unwrap_or_else(|| alive().map(|place| place.node).collect())
 }
@@ -174,7 +171,7 @@ mod tests {
 
     const GIB: u64 = 1 << 30;
 
-    /// Three nodes in each zone, numbered by ten times the zone, from 10 on.
+    /// Builds a state with three nodes per zone, whose ids start at 10, 20 and 30.
     fn state() -> MetaState {
         let mut state = MetaState::default();
         state.apply(1, &Command::InitCluster { cluster: ClusterId(7) }).0.expect("named");

@@ -1,11 +1,11 @@
-//! A metadata process: start-up with its refusals, one TCP port for clients and peers, and the leader's duties.
+//! A metadata process: its startup checks, one TCP port for clients and peers, and the leader's background tasks.
 //!
-//! What must hold:
-//! - A member that forgot its votes must not vote again. A folder that was bound to a cluster but has no Raft history is
-//!   refused; so is an empty folder when any peer knows this member with another one. For that, a first start waits
-//!   until every peer has answered once. (A member that loses its folder in the moment between its first vote and
-//!   being put on record is not recognised; the record is made as soon as the group has its first leader.)
-//! - A folder stays with its cluster and its member id.
+//! Invariants:
+//! - A member that has lost its votes must not vote again. A folder that was bound to a cluster but has no Raft state is rejected,
+//!   and so is an empty folder if any peer has a different folder on record for this member. For that check, a first start waits
+//!   until every peer has replied once. (A member that loses its folder between its first vote and being recorded is not detected;
+//!   the record is written as soon as the group has its first leader.)
+//! - A data folder stays bound to its cluster and its member id.
 //! - A failed disk write ends the process.
 
 mod attend;
@@ -50,16 +50,17 @@ use crate::raft::{Group, Store};
 use crate::replacement::Heard;
 use crate::{MetaClient, MetaConfig, MetaError, Result, console, process};
 
-/// The file in the data folder.
+/// The name of the Raft storage file in the data folder.
 const FILE: &str = "meta.redb";
 
-/// Runs one metadata member until `shutdown` resolves, or until it cannot go on: [`MetaError::Fatal`] or
-/// [`MetaError::Refused`], after which the process must end with a non-zero code.
+/// Runs one metadata member until `shutdown` resolves, or until it fails with [`MetaError::Fatal`] or [`MetaError::Refused`].
+/// After such an error, the process must exit with a non-zero code.
 pub async fn run(config: MetaConfig, shutdown: impl Future<Output = ()>) -> Result<()> {
     shutdown::relay(shutdown, |stop| start(config, stop)).await
 }
 
-/// Not generic, so that a member with its Raft is compiled in this crate and not in the one that starts it.
+/// Starts the member. This function is not generic, so that the member and Raft are compiled in this crate rather than in the
+/// caller's.
 fn start(config: MetaConfig, stop: BoxFuture<'static, ()>) -> BoxFuture<'static, Result<()>> {
     Box::pin(run_until(config, stop))
 }
@@ -72,7 +73,7 @@ async fn run_until(config: MetaConfig, stop: BoxFuture<'static, ()>) -> Result<(
     serve(config, &mut dir, store, stop).await
 }
 
-/// Serves from a folder and store that were checked.
+/// Runs the member on a data folder and store that have passed the startup checks.
 async fn serve(
     config: MetaConfig,
     dir: &mut DataDir,
@@ -83,7 +84,7 @@ async fn serve(
     inside::warn_if_open(config.listen);
     disk_space::watch("data", dir.path());
     let member = Arc::new(Member::new(config, store, dir.identity().uuid.clone()));
-    // Weak: the HTTP task must not keep the file open when this member has ended.
+    // Use a weak reference, so that the HTTP task does not keep the file open after this member has stopped.
     let health = Arc::downgrade(&member);
     let console = console::routes(member.client.clone(), member.config.http_token.clone());
     let served = http::serve_with(member.config.http, move || health_of(&health), console).await;
@@ -102,40 +103,40 @@ async fn serve(
     result
 }
 
-/// Who sent a request.
+/// The sender of a request.
 #[derive(Clone, Copy, Debug)]
 struct Caller {
     addr: SocketAddr,
-    /// What its build knows.
+    /// The feature level of the sender's build.
     level: Level,
 }
 
-/// One member, shared by its tasks.
+/// The state of a running metadata member, shared by its tasks.
 struct Member {
     config: MetaConfig,
     store: Store,
-    /// Identity of its data folder.
+    /// The UUID of this member's data folder.
     folder: String,
-    /// Set once Raft runs.
+    /// The Raft instance, set once it has started.
     group: OnceLock<Group>,
-    /// Speaks to the group, this member included.
+    /// A client of the metadata group, including this member.
     client: MetaClient,
     leases: Mutex<Leases>,
-    /// Who wants to write which volume. Locked behind `leases`, where both are.
+    /// The candidate writers of each volume. Lock order: `leases` first, then this.
     promotions: Mutex<Promotions>,
-    /// A candidate has come or gone, a lease was given back, or another member leads: wakes all that attend.
+    /// Wakes all long-polling candidates when a candidate arrives or leaves, a lease is released, or the leader changes.
     attending: Notify,
-    /// Who was heard here.
+    /// The processes that this member has heard from.
     presence: Mutex<Presence>,
-    /// Tells this member from another process that runs under its id.
+    /// A random ID that distinguishes this process from another one running under the same member id.
     process: u64,
-    /// True while this process asks for itself at the addresses where the group looks for it.
+    /// True while this process probes its own advertised addresses to see which process answers there.
     looks_for_itself: AtomicBool,
-    /// When another member spoke to this one last.
+    /// When this member last received a message from another member.
     reached: Mutex<Moment>,
-    /// Where this process's monotonic time starts.
+    /// The zero point of this process's monotonic time.
     epoch: Instant,
-    /// Silence after which the copies of storage nodes are replaced, in seconds; 0: never.
+    /// How long a storage node may be silent before its segments are replaced, in seconds; 0 means never.
     replace_after_s: AtomicU64,
 }
 
@@ -179,18 +180,18 @@ impl Member {
         self.presence.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Nodes heard lately.
+    /// Returns the storage nodes with a recent heartbeat.
     fn alive(&self) -> BTreeSet<NodeId> {
         self.presence().alive(self.now())
     }
 
-    /// Every registered node, as one sees it who listens since `led`.
+    /// Returns the liveness of every registered node. `led` is when this member became the leader.
     fn heard(&self, led: Moment) -> Heard {
         self.store.read(|state| self.presence().heard(state, led, self.now()))
     }
 }
 
-/// Lets what may change while the member runs be changed.
+/// Registers the settings that can be changed at run time.
 fn offer_settings(member: &Arc<Member>) {
     let member = Arc::downgrade(member);
     live::offer("replace_after_s", move |text| {
@@ -217,8 +218,8 @@ fn health_of(member: &Weak<Member>) -> Health {
     detail["term"] = now.term.into();
     detail["applied"] = now.applied.into();
     let cut_off = member.cut_off(now.leads);
-    // A leader without a quorum can answer nothing; a follower can point at a leader, unless it is cut off and thinks of one
-    // that is gone.
+    // A leader without a quorum cannot serve requests. A follower can redirect to the leader, unless it is partitioned and its
+    // leader may be gone.
     let ok = cluster.is_some()
         && if now.leads { now.confirmed } else { now.leader.is_some() && cut_off.is_none() };
     detail["problem"] = cut_off.into();

@@ -1,15 +1,17 @@
-//! The metadata as a pure state machine. [`MetaState::apply`] takes a [`Command`] at a log index and answers; nothing
+//! The metadata as a pure state machine. [`MetaState::apply`] applies a [`Command`] at a log index and returns its result; nothing
 //! else changes the state.
 //!
-//! What must hold:
-//! - `apply` is a function of state, index and command: no clock, no randomness, no hash order (BTreeMaps throughout).
-//!   What depends on the moment (who lives, a random cluster id) is decided by the leader and carried in the command.
-//! - A business error is an answer, and the state stays as it was.
-//! - Applying a command again changes nothing, except [`Command::Acquire`], which compares the epoch first.
-//! - An id is the log index of the command that made it: never reused. So a volume that was dropped stays known as dropped.
-//! - Epochs and the cluster's level only grow. A protection group has six members on distinct nodes, two in each of three zones, and a successor
-//!   for each of the at most two that are being replaced. In a volume of full segments and tails one of the two is full and
-//!   one a tail; a successor is of its predecessor's kind.
+//! Invariants:
+//! - `apply` is a function of state, index and command: no clock, no randomness, no hash order (BTreeMaps throughout). The leader
+//!   decides non-deterministic inputs (live nodes, a random cluster id) and puts them in the command.
+//! - A rejected command returns an error and leaves the state unchanged.
+//! - Commands are idempotent, except [`Command::Acquire`], which compares the epoch first.
+//! - An id is the log index of the command that created the object, so it is never reused. A dropped volume stays on record as
+//!   dropped.
+//! - Epochs and the cluster's feature level never decrease.
+//! - A protection group has six members on distinct nodes, two in each of three zones, plus a successor for each member being
+//!   replaced (at most two). In a volume with tail segments, each zone has one full segment and one tail. A successor is of the
+//!   same kind as the member that it replaces.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -55,45 +57,44 @@ pub use roster::Roster;
 use crate::region::Region;
 use crate::{MetaError, Origin, Replacement, Result, VolumeInfo, WriterInfo};
 
-/// All that the group agrees on.
+/// The complete replicated state of the metadata group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MetaState {
-    /// Drawn once, by the first leader.
+    /// The cluster's ID, generated once by the first leader.
     pub cluster: Option<ClusterId>,
-    /// Data folder of each metadata member that has joined.
+    /// The data folder UUID of each metadata member that has joined.
     pub members: BTreeMap<u64, String>,
-    /// Storage nodes.
+    /// The registered storage nodes.
     pub nodes: BTreeMap<NodeId, NodeRecord>,
-    /// Volumes.
     pub volumes: BTreeMap<VolumeId, VolumeRecord>,
-    /// Dropped volumes. Storage nodes ask for them and free their copies.
+    /// The dropped volumes. Storage nodes poll for them and free their segments.
     #[serde(default)]
     pub dropped: BTreeSet<VolumeId>,
-    /// What every process of the cluster knows: see [`Command::RaiseLevel`].
+    /// The feature level that every process of the cluster supports: see [`Command::RaiseLevel`].
     #[serde(default, skip_serializing_if = "Level::is_zero")]
     pub level: Level,
-    /// What every metadata member knows beyond that: only they read the log.
+    /// The feature level that every metadata member supports. It may exceed `level`, because only members read the log.
     #[serde(default, skip_serializing_if = "Level::is_zero")]
     pub members_level: Level,
-    /// Which nodes encrypt, and which volumes lie on these alone.
+    /// The storage nodes that encrypt, and the volumes restricted to them.
     #[serde(default, skip_serializing_if = "Encryption::is_empty")]
     pub encryption: Encryption,
-    /// Nodes that are being given up, or were.
+    /// The storage nodes that are draining or were removed.
     #[serde(default, skip_serializing_if = "Leaving::is_empty")]
     pub leaving: Leaving,
-    /// Zones that a new protection group needs, where an operator has allowed fewer than three.
+    /// The minimum number of zones for a new protection group, if an operator has allowed fewer than three.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zones: Option<u8>,
-    /// Nodes that are away for a while, and until when: milliseconds since 1970 (UTC).
+    /// The nodes under maintenance, with the end of each window as Unix time in milliseconds.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub maintenance: BTreeMap<NodeId, u64>,
-    /// Metadata members that come and go.
+    /// Pending and past changes of the metadata group's membership.
     #[serde(default, skip_serializing_if = "Roster::is_empty")]
     pub roster: Roster,
-    /// What happened.
+    /// The cluster's event history.
     #[serde(default, skip_serializing_if = "History::is_empty")]
     pub history: History,
-    /// Who changed what.
+    /// The audit trail.
     #[serde(default, skip_serializing_if = "Audit::is_empty")]
     pub audit: Audit,
 }
@@ -102,87 +103,86 @@ pub struct MetaState {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeRecord {
-    /// Identity of its data folder.
+    /// The UUID of the node's data folder.
     pub uuid: String,
-    /// Zone; fixed, since placement rests on it.
+    /// The node's availability zone. It cannot change, because placement depends on it.
     pub az: AzId,
-    /// Segment service.
+    /// The address of the node's segment service.
     pub addr: SocketAddr,
-    /// `/metrics`.
+    /// The HTTP address that serves `/metrics`.
     pub http: SocketAddr,
 }
 
-/// A volume.
+/// The replicated metadata of a volume.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VolumeRecord {
-    /// Unique name.
+    /// The volume's unique name.
     pub name: String,
-    /// Page spread.
+    /// How pages are distributed over protection groups.
     pub geometry: Geometry,
-    /// What the segments of each group are.
+    /// Whether all segments of a group are full segments, or some store only the log.
     #[serde(default, skip_serializing_if = "Segments::is_full")]
     pub segments: Segments,
-    /// Raised by each added group.
+    /// Incremented whenever a protection group is added.
     pub geometry_epoch: GeometryEpoch,
-    /// Newest granted epoch; 0 before the first.
+    /// The most recently granted volume epoch; 0 before the first grant.
     pub epoch: VolumeEpoch,
-    /// Who was granted it, unless released.
+    /// The engine that was granted `epoch`, unless it has released its lease.
     pub writer: Option<WriterInfo>,
-    /// Who released it to rest until a client comes.
+    /// The engine that released the volume to auto-pause until a client connects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused: Option<WriterInfo>,
-    /// Groups in order: index = [`PgId`].
+    /// The protection groups, indexed by [`PgId`].
     pub pgs: Vec<PgRecord>,
-    /// Where a branch begins.
+    /// The volume and LSN that this volume was branched from, if it is a branch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
-    /// The last exchange of its name.
+    /// The volume's most recent name swap.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exchange: Option<Exchange>,
-    /// What it has to do with volumes of other regions.
+    /// The volume's cross-region replication state.
     #[serde(default, skip_serializing_if = "Region::is_none")]
     pub region: Region,
 }
 
-/// A protection group.
+/// The replicated metadata of a protection group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PgRecord {
-    /// Raised by each step of a membership change.
+    /// The membership epoch, incremented by each step of a membership change.
     pub membership: MembershipEpoch,
-    /// Six nodes, by zone, and whether the segment is known to exist; behind them the successors.
+    /// The six members in zone order, followed by the successors of members that are being replaced.
     pub members: Vec<PgMember>,
-    /// Which of them are being replaced by which.
+    /// The replacements in progress.
     #[serde(default)]
     pub replacements: Vec<Replacement>,
-    /// Nodes that may still hold a copy from an earlier membership. Not chosen until they have said that it is gone: a
-    /// successor starts from nothing.
+    /// Former members that may still hold a stale segment. They are not chosen again until they report that it is deleted, because
+    /// a successor must start empty.
     #[serde(default)]
     pub former: BTreeSet<NodeId>,
-    /// The volume epoch under which each former member left. A node is not chosen again under that epoch before its writer
-    /// confirms that it knows the members: a writer that missed the node's leaving would count log that only the earlier copy
+    /// The volume epoch under which each former member left. A node is not chosen again under that epoch until the writer confirms
+    /// that it knows the current members: a writer that missed the departure would count log that only the node's earlier segment
     /// held.
     #[serde(default)]
     pub left: BTreeMap<NodeId, VolumeEpoch>,
 }
 
-/// A place of a group.
+/// One member of a protection group: a storage node and the state of its segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PgMember {
-    /// The node.
     pub node: NodeId,
-    /// Whether its segment exists.
+    /// Whether the member's segment has been created.
     pub created: bool,
-    /// The membership epoch under which it became a member: what was said of a segment under a lower one is about the copy
-    /// of another time.
+    /// The membership epoch at which the node became a member. A report under a lower epoch refers to an earlier segment on that
+    /// node.
     #[serde(default)]
     pub since: MembershipEpoch,
-    /// What its segment keeps.
+    /// Whether the segment is full (log and pages) or a tail (log only).
     #[serde(default, skip_serializing_if = "SegmentKind::is_full")]
     pub kind: SegmentKind,
 }
 
 impl MetaState {
-    /// Applies the command at log `index` and returns the answer to its proposer.
+    /// Applies the command at log `index`, and returns the result for its proposer.
     pub fn apply(&mut self, index: u64, command: &Command) -> Outcome {
         let applied = self.try_apply(index, command);
         Outcome(match (command, applied) {
@@ -193,8 +193,8 @@ impl MetaState {
         })
     }
 
-    /// The same, but the commands by which a volume grows are answered with [`Applied::Done`]: there are seven for each group, and
-    /// describing the volume takes as long as it has groups.
+    /// Like [`MetaState::apply`], but returns [`Applied::Done`] for the commands that grow a volume. There are seven of them per
+    /// group, and describing the volume takes time proportional to its number of groups.
     pub(crate) fn apply_briefly(&mut self, index: u64, command: &Command) -> Outcome {
         Outcome(self.try_apply(index, command))
     }
@@ -266,29 +266,29 @@ impl MetaState {
         }
     }
 
-    /// The level that a metadata member must know to read log and state.
+    /// Returns the feature level that a metadata member needs to read the log and the state.
     #[must_use]
     pub fn log_level(&self) -> Level {
         self.level.max(self.members_level)
     }
 
-    /// The cluster's id; unavailable in the moments before the first leader has drawn it.
+    /// Returns the cluster's id. Fails as unavailable until the first leader has generated it.
     pub fn cluster(&self) -> Result<ClusterId> {
         self.cluster.ok_or_else(|| MetaError::unavailable("the group is being formed"))
     }
 
-    /// A volume by id.
+    /// Looks up a volume by id.
     pub fn volume(&self, id: VolumeId) -> Result<&VolumeRecord> {
         self.volumes.get(&id).ok_or_else(|| self.no_volume(id))
     }
 
-    /// A volume by name.
+    /// Looks up a volume's id by name.
     #[must_use]
     pub fn volume_named(&self, name: &str) -> Option<VolumeId> {
         self.volumes.iter().find(|(_, volume)| volume.name == name).map(|(id, _)| *id)
     }
 
-    /// A group of a volume.
+    /// Looks up a protection group of a volume.
     pub fn group(&self, (volume, pg): (VolumeId, PgId)) -> Result<&PgRecord> {
         self.volume(volume)?.pgs.get(pg_index(pg)).ok_or_else(|| no_group(pg))
     }
@@ -311,21 +311,21 @@ impl MetaState {
     }
 }
 
-/// What a command did: the answer to its proposer.
+/// The result of a successfully applied command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(clippy::large_enum_variant, reason = "it is answered and gone")]
 pub enum Applied {
-    /// The cluster's id: the first that was proposed.
+    /// The cluster's id, which is the first one that was proposed.
     Cluster(ClusterId),
-    /// Nothing to tell.
+    /// The command has no result value.
     Done,
-    /// The node's id.
+    /// The cluster's id and the registered node's id.
     Node(ClusterId, NodeId),
-    /// The volume as it is now.
+    /// The volume's state after the command.
     Volume(VolumeInfo),
 }
 
-/// The writer's right to change the volume: its epoch is the newest granted one.
+/// Checks that `epoch` is the volume's current epoch, which entitles a writer to change the volume.
 fn check_epoch(volume: &VolumeRecord, epoch: VolumeEpoch) -> Result<()> {
     if volume.epoch == epoch { Ok(()) } else { Err(MetaError::Fenced { current: volume.epoch }) }
 }

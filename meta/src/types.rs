@@ -1,4 +1,4 @@
-//! What the metadata service knows, as clients see it.
+//! The client-facing types of the metadata service.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -13,127 +13,126 @@ use crate::promotion::Standing;
 use crate::region::Region;
 use crate::state::Encryption;
 
-/// A storage node.
+/// A storage node as reported to clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeInfo {
-    /// Its id in the cluster: the Raft log index of its registration, never reused.
+    /// The node's id: the Raft log index of its registration, which is never reused.
     pub id: NodeId,
-    /// The identity of its data folder. A wiped machine has another uuid, so it is another node.
+    /// The UUID of the node's data folder. A wiped machine gets a new UUID, and so becomes a different node.
     pub uuid: String,
-    /// Where it stands.
+    /// The node's availability zone.
     pub az: AzId,
-    /// Where its segments are served.
+    /// The address of the node's segment service.
     pub addr: SocketAddr,
-    /// Its `/metrics` and `/health`.
+    /// The HTTP address that serves `/metrics` and `/health`.
     pub http: SocketAddr,
-    /// Whether the leader heard its heartbeat within the last three seconds. A hint, never a reason to fence.
+    /// Whether the leader received a heartbeat from the node in the last three seconds. This is a hint, never a basis for fencing.
     pub alive: bool,
-    /// How long ago that was, in milliseconds; at least so long where the leader has not heard it since it leads. `None` from
-    /// older builds.
+    /// The time since the node's last heartbeat, in milliseconds; a lower bound if the current leader has not received one. Older
+    /// builds send `None`.
     #[serde(default)]
     pub silent_ms: Option<u64>,
-    /// It gets no new copies: an operator gives it up.
+    /// Whether an operator is draining the node, so that it gets no new segments.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub draining: bool,
-    /// Its copies stay where they are for so many seconds, although it may be silent: an operator works on it.
+    /// The remaining seconds of the node's maintenance window, during which it is not replaced even if it is silent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub maintenance_s: Option<u64>,
 }
 
-/// One of the six places of a protection group.
+/// One member of a protection group: a storage node that holds a segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// The storage node.
     pub node: NodeId,
-    /// Its availability zone.
+    /// The node's availability zone.
     pub az: AzId,
-    /// Its address now.
+    /// The node's current address.
     pub addr: SocketAddr,
-    /// Whether a writer has reported that the segment exists there.
+    /// Whether a writer has reported that the segment exists on the node.
     pub created: bool,
-    /// What its segment keeps.
+    /// Whether the segment is full (log and pages) or a tail (log only).
     #[serde(default, skip_serializing_if = "SegmentKind::is_full")]
     pub kind: SegmentKind,
 }
 
-/// A protection group and where it lies.
+/// A protection group and the nodes that hold its segments.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PgInfo {
-    /// Its number in the volume.
+    /// The group's number within the volume.
     pub pg: PgId,
-    /// Raised by each step of a membership change.
+    /// The membership epoch, incremented by each step of a membership change.
     pub membership: MembershipEpoch,
-    /// Six members, two in each availability zone, on distinct nodes; behind them the successors of those that are being
+    /// Six members on distinct nodes, two in each availability zone, followed by the successors of members that are being
     /// replaced.
     pub members: Vec<Member>,
-    /// Replacements that are under way, at most two. The quorums follow from them: write = 4 of 6 of *every* choice
-    /// between old and new (P18 section 4.1), or all full members of it.
+    /// The replacements in progress, at most two. They determine the write quorum: 4 of 6 in *every* combination of old and new
+    /// members (P18 section 4.1), or all full segments of that combination.
     #[serde(default)]
     pub replacements: Vec<Replacement>,
-    /// Nodes that left the group and have not said yet that their copy is gone.
+    /// Former members that have not yet reported that their segment is deleted.
     #[serde(default)]
     pub former: Vec<NodeId>,
 }
 
-/// A member and its successor, both of them members until the change is finished or reverted.
+/// A replacement of one protection group member by another node. Both are members until it is finished or reverted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Replacement {
-    /// Who is being replaced.
+    /// The member that is being replaced.
     pub old: NodeId,
-    /// By whom: a node of the same availability zone that held no copy of this group when it was chosen.
+    /// The successor: a node in the same availability zone that held no segment of this group when it was chosen.
     pub new: NodeId,
-    /// Whether a writer has reported that the successor has all log that its group made durable.
+    /// Whether a writer has reported that the successor has all of the group's durable log.
     pub hydrated: bool,
-    /// Whether the metadata leader began it by itself, since the old node was silent for too long.
+    /// Whether the metadata leader started the replacement automatically, because the old node was silent for too long.
     pub automatic: bool,
 }
 
-/// Who was granted the right to write.
+/// The engine that was granted a volume's writer lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WriterInfo {
-    /// The engine's own name.
+    /// The engine's instance name.
     pub instance: String,
-    /// `host:port` of its SQL front.
+    /// The `host:port` at which the engine accepts SQL connections.
     pub advertise: String,
-    /// `host:port` of its `/metrics` and `/health`.
+    /// The `host:port` that serves the engine's `/metrics` and `/health`.
     pub http: String,
-    /// The volume epoch it was granted.
+    /// The volume epoch granted to the engine.
     pub epoch: VolumeEpoch,
 }
 
-/// A volume.
+/// A volume's metadata as reported to clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VolumeInfo {
-    /// Its id: the Raft log index of its creation, never reused.
+    /// The volume's id: the Raft log index of its creation, which is never reused.
     pub id: VolumeId,
-    /// Its name, unique in the cluster.
+    /// The volume's name, unique in the cluster.
     pub name: String,
     /// How pages map to protection groups.
     pub geometry: Geometry,
-    /// What the segments of its protection groups are.
+    /// Whether all segments of a group are full segments, or some store only the log.
     #[serde(default, skip_serializing_if = "Segments::is_full")]
     pub segments: Segments,
-    /// Raised by each added protection group.
+    /// Incremented whenever a protection group is added.
     pub geometry_epoch: GeometryEpoch,
-    /// The newest granted epoch; 0 before the first opening.
+    /// The most recently granted volume epoch; 0 before the volume is first opened.
     pub epoch: VolumeEpoch,
-    /// The last writer, unless it released its lease. Its lease may have lapsed.
+    /// The last writer, unless it released its lease. Its lease may have expired.
     pub writer: Option<WriterInfo>,
-    /// Who wrote it last and rests until a client comes to it.
+    /// The last writer, if it has auto-paused until a client connects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused: Option<WriterInfo>,
-    /// Its protection groups, in order.
+    /// The volume's protection groups, in order.
     pub pgs: Vec<PgInfo>,
-    /// Where it begins, if it is a branch.
+    /// The volume and LSN that this volume was branched from, if it is a branch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
-    /// What it has to do with volumes of other regions.
+    /// The volume's cross-region replication state.
     #[serde(default, skip_serializing_if = "Region::is_none")]
     pub region: Region,
 }
 
 impl VolumeInfo {
-    /// One of its groups. [`crate::MetaError::Refused`] if it has no such group.
+    /// Returns protection group `pg`. Fails with [`crate::MetaError::Refused`] if the volume has no such group.
     pub fn into_group(self, pg: PgId) -> crate::Result<PgInfo> {
         let group = self.pgs.into_iter().nth(pg.0 as usize);
         group.ok_or_else(|| crate::MetaError::refused(format!("the volume has no protection group {pg}")))
@@ -143,186 +142,184 @@ impl VolumeInfo {
 /// A member of the metadata group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MetaMember {
-    /// Its id.
+    /// The member's Raft ID.
     pub id: u64,
-    /// Where it answers.
+    /// The member's address.
     pub addr: SocketAddr,
-    /// The identity of its data folder, once it has joined.
+    /// The UUID of the member's data folder, once it has joined.
     pub uuid: Option<String>,
-    /// How long ago the leader heard it, in milliseconds; at least so long where it has not heard it since it leads. `None`
-    /// from older builds.
+    /// The time since the leader last heard from the member, in milliseconds; a lower bound if the current leader never has. Older
+    /// builds send `None`.
     #[serde(default)]
     pub silent_ms: Option<u64>,
-    /// It takes log and does not vote yet.
+    /// Whether the member is still joining: it receives the log but does not vote yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub joining: bool,
-    /// An operator has it leave.
+    /// Whether an operator has requested the member's removal.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub leaving: bool,
-    /// Entries of the log that it lacks, as far as the leader knows.
+    /// The number of log entries by which the member lags, as far as the leader knows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lacks: Option<u64>,
 }
 
-/// A change of the metadata group's members that an operator wants.
+/// An operator's request to change the membership of the metadata group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum MemberChange {
-    /// A process joins that runs already, with an empty data folder.
+    /// Adds a member. Its process must already be running, with an empty data folder.
     Add {
-        /// Its number, which no member ever had.
+        /// The new member's ID, which must never have been used before.
         id: u64,
-        /// Where it answers.
+        /// The new member's address.
         addr: SocketAddr,
-        /// Who leaves once it votes.
+        /// The member to remove once the new member is a voter.
         replaces: Option<u64>,
     },
-    /// A member leaves.
+    /// Removes a member.
     Remove {
-        /// Its number.
+        /// The ID of the member to remove.
         id: u64,
     },
 }
 
-/// What a change of the members means.
+/// The effect of a membership change on the metadata group's voters and fault tolerance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MembersPlan {
-    /// Who votes now.
+    /// The current voters.
     pub before: Vec<u64>,
-    /// Who votes afterwards.
+    /// The voters after the change.
     pub after: Vec<u64>,
-    /// Members among these that are silent.
+    /// The members of `before` or `after` that are unresponsive.
     pub silent: Vec<u64>,
-    /// How many more may fail now before the group stands still.
+    /// How many more members may fail now without losing the quorum.
     pub may_fail_before: usize,
-    /// The same afterwards.
+    /// How many more members may fail after the change without losing the quorum.
     pub may_fail_after: usize,
 }
 
-/// Everything, at one point of the log.
+/// A consistent snapshot of the whole cluster's metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterView {
-    /// The cluster.
     pub cluster: ClusterId,
-    /// The member that answered, which led at that moment.
+    /// The member that replied, which was the leader at that moment.
     pub leader: Option<u64>,
-    /// Its Raft term.
+    /// The leader's Raft term.
     pub term: u64,
-    /// What every process knows and may use: [`crate::MetaClient::adopt`].
+    /// The feature level that every process supports and may use: see [`crate::MetaClient::adopt`].
     #[serde(default)]
     pub level: Level,
-    /// The metadata group.
+    /// The members of the metadata group.
     pub members: Vec<MetaMember>,
-    /// Storage nodes by id.
+    /// The storage nodes, sorted by id.
     pub nodes: Vec<NodeInfo>,
-    /// Volumes by id.
+    /// The volumes, sorted by id.
     pub volumes: Vec<VolumeInfo>,
-    /// For each volume with a writer, how long ago that one renewed its lease, in milliseconds; at least so long where the
-    /// leader has not heard it since it leads.
+    /// For each volume with a writer, the time since its last lease renewal, in milliseconds; a lower bound if the current leader
+    /// has not received one.
     #[serde(default)]
     pub writers_silent_ms: BTreeMap<VolumeId, u64>,
-    /// Engines that wait for a volume, as the leader heard them lately; none from older builds.
+    /// The standby engines that the leader heard from recently. Older builds send none.
     #[serde(default)]
     pub standbys: Vec<Standby>,
-    /// Which storage nodes encrypt, and which volumes lie on these alone.
+    /// The storage nodes that encrypt, and the volumes restricted to them.
     #[serde(default, skip_serializing_if = "Encryption::is_empty")]
     pub encryption: Encryption,
 }
 
-/// An engine that waits for a volume that another one writes.
+/// An engine that is waiting to take over a volume from its current writer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Standby {
-    /// The volume.
     pub volume: VolumeId,
-    /// The engine's own name.
+    /// The engine's instance name.
     pub instance: String,
-    /// `host:port` of its SQL front, which is closed until it has the volume.
+    /// The `host:port` for SQL connections, which is closed until the engine has the volume.
     pub advertise: String,
-    /// `host:port` of its `/metrics` and `/health`.
+    /// The `host:port` that serves the engine's `/metrics` and `/health`.
     pub http: String,
-    /// Its promotion tier; `None` from older builds.
+    /// The engine's promotion tier. Older builds send `None`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tier: Option<u8>,
 }
 
-/// The engines of a volume.
+/// The writer and the standby engines of a volume.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Engines {
-    /// The newest granted epoch; 0 before the first opening.
+    /// The most recently granted volume epoch; 0 before the volume is first opened.
     pub epoch: VolumeEpoch,
-    /// Who was granted it; `None` when the lease was given back.
+    /// The engine that was granted `epoch`; `None` if it has released its lease.
     pub writer: Option<WriterInfo>,
-    /// Who wrote it last and rests until a client comes to it.
+    /// The last writer, if it has auto-paused until a client connects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused: Option<WriterInfo>,
-    /// Those that wait for the volume, as the leader heard them lately.
+    /// The standby engines that the leader heard from recently.
     pub standbys: Vec<Standby>,
 }
 
-/// An engine that wants to write a volume, as it describes itself.
+/// An engine's request to become the writer of a volume.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Candidate {
-    /// The volume.
     pub volume: VolumeId,
-    /// The engine's own name.
+    /// The engine's instance name.
     pub instance: String,
-    /// `host:port` of its SQL front.
+    /// The `host:port` at which the engine accepts SQL connections.
     pub advertise: String,
-    /// `host:port` of its `/metrics` and `/health`.
+    /// The `host:port` that serves the engine's `/metrics` and `/health`.
     pub http: String,
-    /// The newest volume epoch that it knows: it is told at once of a newer one. `None`: it follows no writer.
+    /// The newest volume epoch that the engine knows; a newer one is reported immediately. `None` if the engine follows no writer.
     pub epoch: Option<VolumeEpoch>,
-    /// What counts when one of several is chosen.
+    /// The values by which this candidate is ranked against others.
     pub standing: Standing,
 }
 
-/// What a candidate is told.
+/// The reply to a candidate writer's long poll.
 #[expect(clippy::large_enum_variant, reason = "it is taken apart at once")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Attended {
-    /// It is the writer now.
+    /// The candidate is now the writer.
     Granted(Grant),
-    /// Another one writes, or is about to. Attend again at once.
+    /// Another engine is the writer, or is about to be. The candidate should poll again immediately.
     Writer {
-        /// The newest epoch.
+        /// The volume's current epoch.
         epoch: VolumeEpoch,
-        /// Who was granted it; `None` when the lease was given back.
+        /// The engine that was granted `epoch`; `None` if it has released its lease.
         writer: Option<WriterInfo>,
-        /// For how long the lease runs at most, in milliseconds.
+        /// An upper bound on the time until the lease expires, in milliseconds.
         remaining_ms: u64,
     },
-    /// The lease is over, and the next writer is being chosen. Attend again at once, with what is so now.
+    /// The lease has ended and the next writer is being chosen. The candidate should poll again immediately, with its current
+    /// standing.
     TellAnew,
 }
 
-/// What a writer is told when it renews its lease.
+/// The reply to a lease renewal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Renewal {
-    /// Its full length again, in milliseconds.
+    /// The full duration of the renewed lease, in milliseconds.
     pub lease_ms: u64,
-    /// The instance that the volume is to be handed over to: [`crate::MetaClient::hand_over`].
+    /// The instance to which the writer should hand the volume over: see [`crate::MetaClient::hand_over`].
     pub successor: Option<String>,
 }
 
-/// A change of the writer that an operator wants.
+/// A planned change of a volume's writer, requested by an operator.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Switchover {
-    /// Who writes; `None` when the lease was given back.
+    /// The current writer; `None` if it has released its lease.
     pub from: Option<String>,
-    /// Who is to write.
+    /// The instance that will become the writer.
     pub to: String,
-    /// The epoch of the one that writes.
+    /// The current writer's epoch.
     pub epoch: VolumeEpoch,
 }
 
-/// The right to open a volume for write.
+/// A granted writer lease, which permits an engine to open a volume for writing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grant {
-    /// The new volume epoch; to be recorded at a write quorum of every protection group before anything else.
+    /// The new volume epoch. The engine must record it at a write quorum of every protection group before doing anything else.
     pub epoch: VolumeEpoch,
-    /// Renew well within this many milliseconds, or another instance may be granted the next epoch.
+    /// The lease duration in milliseconds. Renew well within it, or another instance may be granted the next epoch.
     pub lease_ms: u64,
-    /// The volume as it is under that epoch.
+    /// The volume's metadata at the new epoch.
     pub volume: VolumeInfo,
 }

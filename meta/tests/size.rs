@@ -1,5 +1,5 @@
-//! The metadata of the largest volume: 256 TiB are 26,215 protection groups of 10 GiB, with 157,290 segments. What it takes of memory and
-//! time is printed (`cargo test -p sextant-meta --test size -- --nocapture`) and bounded.
+//! Tests the metadata of the largest volume: 256 TiB, or 26,215 protection groups of 10 GiB with 157,290 segments. The test checks
+//! limits on memory and time, and prints the measurements (`cargo test -p sextant-meta --test size -- --nocapture`).
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,28 +13,28 @@ use sextant_redo::{
     VolumeEpoch, VolumeId,
 };
 
-/// Protection groups of 256 TiB.
+/// The number of protection groups in a 256 TiB volume.
 const GROUPS: u32 = 26_215;
-/// Storage nodes in each zone: some 1,300 segments on each.
+/// The number of storage nodes per zone, which puts about 1,300 segments on each.
 const NODES_PER_AZ: u64 = 40;
 const VOLUME: VolumeId = VolumeId(1000);
 
-/// Counts what is allocated now.
+/// An allocator that counts the bytes currently allocated.
 struct Counted;
 
 static BYTES: AtomicUsize = AtomicUsize::new(0);
 
-// SAFETY: hands everything to the system's allocator, and counts beside it.
+// SAFETY: every call is forwarded to the system allocator; this type only adds a counter.
 unsafe impl GlobalAlloc for Counted {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         BYTES.fetch_add(layout.size(), Ordering::Relaxed);
-        // SAFETY: the caller's promise is passed on.
+        // SAFETY: the caller upholds the contract of `GlobalAlloc::alloc`.
         unsafe { System.alloc(layout) }
     }
 
     unsafe fn dealloc(&self, at: *mut u8, layout: Layout) {
         BYTES.fetch_sub(layout.size(), Ordering::Relaxed);
-        // SAFETY: the same.
+        // SAFETY: the caller upholds the contract of `GlobalAlloc::dealloc`.
         unsafe { System.dealloc(at, layout) }
     }
 }
@@ -46,7 +46,7 @@ fn apply(state: &mut MetaState, index: u64, command: &Command) {
     state.apply(index, command).0.expect("applies");
 }
 
-/// All but the last group, spread over the nodes as placement does.
+/// Builds a volume with all but the last group, spread over the nodes as placement would.
 fn largest() -> (MetaState, BTreeSet<NodeId>) {
     let mut state = MetaState::default();
     apply(&mut state, 1, &Command::InitCluster { cluster: ClusterId(7) });
@@ -97,7 +97,7 @@ fn the_largest_volume_fits() {
     assert!(back == state, "a snapshot is read back whole");
     drop(back);
 
-    // A whole zone is lost, and its copies have nowhere to go: what the leader looks at twice a second.
+    // Time the leader's twice-a-second replacement check when a whole zone is dead and its segments cannot be replaced.
     let lost: BTreeMap<NodeId, Duration> =
         alive.iter().take(NODES_PER_AZ as usize).map(|node| (*node, Duration::from_secs(900))).collect();
     let rest = alive.iter().filter(|node| !lost.contains_key(node)).copied().collect();
@@ -131,7 +131,7 @@ fn the_largest_volume_fits() {
     );
     assert!(held < 64 << 20, "{held} bytes of memory");
     assert!(snapshot.len() < 64 << 20, "a snapshot of {} bytes", snapshot.len());
-    // Far above what a test build takes, and far below what a leader can be away for.
+    // The limit is far above what a test build needs, and far below the time for which a leader may be unresponsive.
     let longest = grown.max(cloned).max(node_lost).max(zone_lost);
     assert!(longest < Duration::from_millis(1500), "{longest:?}");
 }

@@ -1,47 +1,44 @@
-//! Bytes read as a program: numbers and choices one behind the other. Total: behind the end everything is zero.
+//! Interprets fuzzer input as a sequence of numbers and choices. Reads never fail: past the end of the input they return zero.
 
-/// What is left of an input.
+/// The unread part of a fuzzer input.
 #[derive(Debug, Clone)]
 pub struct Input<'a> {
     rest: &'a [u8],
 }
 
 impl<'a> Input<'a> {
-    /// From the start of `bytes`.
     #[must_use]
     pub fn new(bytes: &'a [u8]) -> Input<'a> {
         Input { rest: bytes }
     }
 
-    /// True when everything was used.
+    /// Whether the whole input has been consumed.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.rest.is_empty()
     }
 
-    /// At most `n` bytes.
+    /// Reads up to `n` bytes.
     pub fn bytes(&mut self, n: usize) -> &'a [u8] {
         let (head, rest) = self.rest.split_at(n.min(self.rest.len()));
         self.rest = rest;
         head
     }
 
-    /// All that is left.
+    /// Reads all remaining bytes.
     pub fn remainder(&mut self) -> &'a [u8] {
         std::mem::take(&mut self.rest)
     }
 
-    /// One byte.
     pub fn u8(&mut self) -> u8 {
         self.bytes(1).first().copied().unwrap_or(0)
     }
 
-    /// Two bytes.
     pub fn u16(&mut self) -> u16 {
         u16::from_le_bytes([self.u8(), self.u8()])
     }
 
-    /// A number: small ones take little room, and every one can be said.
+    /// Reads a variable-length integer. Small values take one byte, and every `u64` can be expressed.
     pub fn number(&mut self) -> u64 {
         match self.u8() {
             255 => {
@@ -55,13 +52,13 @@ impl<'a> Input<'a> {
         }
     }
 
-    /// A choice below `n`, which is at least 1.
+    /// Reads a number in `0..n`. `n` must be at least 1.
     pub fn below(&mut self, n: usize) -> usize {
         usize::from(self.u16()) % n
     }
 }
 
-/// Bytes for seeds: xorshift, so that they are the same on every machine.
+/// Returns pseudo-random bytes for seeds. Uses xorshift, so that the bytes are the same on every machine.
 #[must_use]
 pub fn noise(seed: u64, len: usize) -> Vec<u8> {
     let mut state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;

@@ -1,17 +1,17 @@
-//! What is fuzzed: one function over bytes a target, and valid inputs to start from, made by the code that writes them.
+//! The fuzz targets. Each target is a function over bytes, with valid seed inputs that the production encoders generate.
 //!
-//! | module | idea |
+//! | module | covers |
 //! | --- | --- |
-//! | [`redo`] | patches, records, batches, and a record applied to a page |
+//! | [`redo`] | patches, records, batches, and applying a record to a page |
 //! | [`messages`] | frames, requests and replies between engine, storage and peers |
-//! | [`log`] | recovery of an arbitrary log image, and of a valid one with damage; checkpoints |
+//! | [`log`] | recovery of an arbitrary log image and of a damaged valid one; checkpoints |
 //! | [`metadata`] | commands to the metadata state machine |
-//! | [`pgwire`] | what a PostgreSQL client can send |
-//! | [`tree`] | a B+tree against an ordered map |
-//! | [`input`] | bytes read as a program |
+//! | [`pgwire`] | messages from a PostgreSQL client |
+//! | [`tree`] | a B+tree compared with an ordered map |
+//! | [`input`] | reading numbers and choices from the input bytes |
 //!
-//! A target panics when a rule is broken and returns otherwise, whatever the bytes. The same functions run under cargo-fuzz
-//! (`fuzz/fuzz_targets/`) and, for seconds each, in this package's tests.
+//! For any input, a target panics if an invariant is violated and returns otherwise. The same functions run under cargo-fuzz
+//! (`fuzz/fuzz_targets/`) and, for a few seconds each, in this package's tests.
 
 pub mod input;
 pub mod log;
@@ -21,18 +21,18 @@ pub mod pgwire;
 pub mod redo;
 pub mod tree;
 
-/// A function under fuzz.
+/// A fuzz target and its seeds.
 #[derive(Debug, Clone, Copy)]
 pub struct Target {
-    /// Its name, as cargo-fuzz has it.
+    /// The target's name in cargo-fuzz.
     pub name: &'static str,
-    /// Takes any bytes.
+    /// Runs the target on arbitrary bytes.
     pub run: fn(&[u8]),
-    /// Inputs that reach deep.
+    /// Generates seed inputs that reach deep code paths.
     pub seeds: fn() -> Vec<Vec<u8>>,
 }
 
-/// All of them.
+/// All fuzz targets.
 pub const TARGETS: &[Target] = &[
     Target { name: "redo_decode", run: redo::decode, seeds: redo::decode_seeds },
     Target { name: "redo_apply", run: redo::apply_record, seeds: redo::apply_seeds },

@@ -1,7 +1,7 @@
-//! A storage node's disk at start-up: log files and checkpoints, arbitrary and damaged.
+//! Fuzzes the startup recovery of a storage node with arbitrary and damaged log files and checkpoints.
 //!
-//! What must hold: no image panics; reading it twice gives the same; an undamaged log gives back everything; of a damaged
-//! one either a whole number of its first groups counts, or the node refuses to start.
+//! Invariants: no log image causes a panic; recovering an image twice yields the same result; an undamaged log is recovered
+//! completely; for a damaged log, either a prefix of whole write groups is recovered or the node refuses to start.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -30,7 +30,7 @@ const FILES: u32 = 4;
 
 type Image = BTreeMap<u32, Vec<u8>>;
 
-/// What recovery makes of an image.
+/// The result of recovering a log image.
 type Found = Result<(ScanEnd, Vec<SegmentState>), RecoveryError>;
 
 fn states(store: &Store) -> Vec<SegmentState> {
@@ -49,7 +49,7 @@ fn recover(image: &Image) -> Found {
     Ok((end, states(&store)))
 }
 
-/// The same image gives the same, every time.
+/// Recovers the image twice and asserts that the results are equal.
 fn recover_twice(image: &Image) -> Found {
     let found = recover(image);
     match (&found, recover(image)) {
@@ -60,13 +60,13 @@ fn recover_twice(image: &Image) -> Found {
     found
 }
 
-/// A log that a node wrote, and what was known behind each of its groups.
+/// A valid log image, and the segment states after each of its write groups.
 struct Written {
     image: Image,
     after: Vec<Vec<SegmentState>>,
 }
 
-/// Writes as a program says, with the code that a node writes with.
+/// Writes a log as directed by the fuzzer input, using the storage node's own log writer.
 struct Writer {
     log: HotLog,
     store: Store,
@@ -112,7 +112,7 @@ impl Writer {
         Epochs { volume: VolumeEpoch(self.epoch), membership: MembershipEpoch(1) }
     }
 
-    /// One group; false when the log is full.
+    /// Writes the entries as a write group. Returns false if the log is full.
     fn group(&mut self, entries: Vec<Entry>) -> bool {
         let mut queue: VecDeque<_> =
             entries.into_iter().map(|entry| Queued { entry: Some(entry), answer: None }).collect();
@@ -155,7 +155,7 @@ fn write(input: &mut Input<'_>) -> Writer {
     writer
 }
 
-/// Arbitrary bytes as log files, with the checksums of file headers and groups put right where the input says so.
+/// Recovers arbitrary bytes as log files. The first input byte selects whether file headers and groups get valid checksums.
 pub fn image(data: &[u8]) {
     let mut input = Input::new(data);
     let fix = input.u8();
@@ -186,7 +186,7 @@ pub fn image(data: &[u8]) {
 
 const GROUP_HEADER: usize = 40;
 
-/// Groups of entries of every kind, to be wrapped by [`image`].
+/// Returns seeds for [`image`]: write groups with entries of every kind, to which the target adds valid headers.
 #[must_use]
 pub fn image_seeds() -> Vec<Vec<u8>> {
     let mut writer = Writer::new();
@@ -202,7 +202,7 @@ pub fn image_seeds() -> Vec<Vec<u8>> {
         let mut seed = vec![3 | (entries.len() as u8) << 4];
         seed.extend([0; GROUP_HEADER]);
         entries.iter().for_each(|entry| entry.encode(&mut |bytes| seed.extend_from_slice(bytes)));
-        // The first file gets the first half.
+        // The target uses the first half of the input as the first log file, so pad the seed to twice its length.
         let len = seed.len();
         seed.extend(std::iter::repeat_n(0, len));
         seed
@@ -210,7 +210,7 @@ pub fn image_seeds() -> Vec<Vec<u8>> {
     groups.into_iter().map(seed).collect()
 }
 
-/// A log that a node wrote, then damaged as the input says.
+/// Writes a valid log, damages it as directed by the input, and checks what recovery finds.
 pub fn damage(data: &[u8]) {
     let mut input = Input::new(data);
     let mut written = write(&mut input).written;
@@ -222,14 +222,14 @@ pub fn damage(data: &[u8]) {
         resealed |= damage_once(&mut written.image, &mut input);
     }
     let found = recover_twice(&written.image);
-    // With checksums made right over the damage it is another log.
+    // If a checksum was recomputed over the damage, the log is a different valid log and cannot be compared.
     if let (Ok((end, states)), false) = (found, resealed) {
         assert!(end.groups <= groups);
         assert_eq!(states, written.after[end.groups as usize], "a whole number of groups counts");
     }
 }
 
-/// True when a checksum was put right over it.
+/// Applies one piece of damage to the image. Returns true if it also recomputed the checksum over the damage.
 fn damage_once(image: &mut Image, input: &mut Input<'_>) -> bool {
     let number = 1 + input.below(FILES as usize) as u32;
     let choice = input.u8() % 8;
@@ -264,13 +264,13 @@ fn reseal(file: &mut [u8], at: usize) -> bool {
     true
 }
 
-/// Programs.
+/// Returns pseudo-random seeds for [`damage`].
 #[must_use]
 pub fn damage_seeds() -> Vec<Vec<u8>> {
     (0..8).map(|n| noise(n + 10, 60 << (n / 2))).collect()
 }
 
-/// A checkpoint: raw, and with its checksum put right.
+/// Decodes the input as a checkpoint, both unchanged and with a valid checksum appended.
 pub fn checkpoint(data: &[u8]) {
     let _ = read_checkpoint(data, IDENTITY, &mut Store::default());
     let mut sealed = data.to_vec();
@@ -284,7 +284,7 @@ pub fn checkpoint(data: &[u8]) {
     assert_eq!(states(&second), states(&store));
 }
 
-/// Checkpoints of nodes that have written something; without the checksum, which [`checkpoint`] adds.
+/// Returns valid checkpoints as seeds, without the checksum, which [`checkpoint`] appends.
 #[must_use]
 pub fn checkpoint_seeds() -> Vec<Vec<u8>> {
     let of = |n: u64| {

@@ -1,7 +1,7 @@
-//! What storage nodes, engines and peers send each other: frames, and the requests and replies inside them.
+//! Fuzzes the frames, requests and replies that storage nodes and engines exchange.
 //!
-//! What must hold: no bytes panic; a stream gives the same frames however it is cut into pieces; what decodes encodes to
-//! bytes that decode to the same again.
+//! Invariants: no input causes a panic; a stream yields the same frames however it is split into chunks; a decoded message
+//! survives a round trip through encoding and decoding.
 
 use bytes::{Bytes, BytesMut};
 use sextant_redo::excerpt::{Column, Selection, Test};
@@ -14,7 +14,7 @@ use sextant_redo::{
 
 use crate::input::{Input, noise};
 
-/// A stream of bytes, raw or of frames that a program makes, whole and in pieces.
+/// Checks that a byte stream, either raw or made of generated frames, decodes the same whole as in chunks.
 pub fn frames(data: &[u8]) {
     let mut input = Input::new(data);
     let piece = usize::from(input.u8()) + 1;
@@ -35,7 +35,7 @@ pub fn frames(data: &[u8]) {
     assert_eq!(whole, take(&stream, piece));
 }
 
-/// The frames of a stream that comes in pieces, and what ended it.
+/// Decodes a stream in chunks of `piece` bytes. Returns the frames and the kind of error that ended the stream, if any.
 fn take(stream: &[u8], piece: usize) -> (Vec<Frame>, Option<&'static str>) {
     let mut buffer = BytesMut::new();
     let mut frames = Vec::new();
@@ -52,7 +52,7 @@ fn take(stream: &[u8], piece: usize) -> (Vec<Frame>, Option<&'static str>) {
     (frames, None)
 }
 
-/// How much of a bad frame is quoted depends on how much of it has come; what is wrong with it does not.
+/// Returns the kind of a frame error. Unlike the error text, the kind does not depend on how much of the frame has arrived.
 fn kind_of(error: &FrameError) -> &'static str {
     match error {
         FrameError::Magic { .. } => "magic",
@@ -62,7 +62,7 @@ fn kind_of(error: &FrameError) -> &'static str {
     }
 }
 
-/// Valid streams and programs that make some.
+/// Returns seeds for [`frames`]: a valid stream, and inputs that generate valid streams.
 #[must_use]
 pub fn frame_seeds() -> Vec<Vec<u8>> {
     let mut stream = vec![3, 0];
@@ -73,7 +73,7 @@ pub fn frame_seeds() -> Vec<Vec<u8>> {
     seeds
 }
 
-/// A kind, then a payload, read as a request and as a reply.
+/// Decodes the input (a kind byte, then a payload) both as a request and as a reply, and checks the round trip.
 pub fn messages(data: &[u8]) {
     let Some((kind, payload)) = data.split_first() else { return };
     let payload = Bytes::copy_from_slice(payload);
@@ -82,15 +82,15 @@ pub fn messages(data: &[u8]) {
         assert_eq!(Request::decode(request.kind(), &bytes), Ok(request));
     }
     if let Ok(reply) = Reply::decode(*kind, &payload) {
-        // A text that is not UTF-8 is mended when it is read, so the bytes need not be those that came; from then on they
-        // stay the same.
+        // Decoding repairs invalid UTF-8, so the first encoding may differ from the input. Later round trips must not change the
+        // bytes.
         let bytes = Bytes::from(reply.payload());
         let again = Reply::decode(reply.kind(), &bytes).expect("what we encode can be read");
         assert_eq!(again.payload(), bytes);
     }
 }
 
-/// One of every message.
+/// Returns one seed for each kind of message.
 #[must_use]
 pub fn message_seeds() -> Vec<Vec<u8>> {
     let segment = SegmentId { volume: VolumeId(4), pg: PgId(5) };

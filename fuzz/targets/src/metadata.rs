@@ -1,7 +1,8 @@
-//! Commands to the metadata state machine, as a program and as JSON.
+//! Fuzzes the metadata state machine with generated commands and with commands in JSON.
 //!
-//! What must hold after every command: two replicas are equal; an error has changed nothing; the state survives its own
-//! encoding; groups lie on six distinct known nodes, two a zone; epochs, ids and what a node is never go back.
+//! Invariants after every command: two replicas are equal; a failed command changes nothing; the state survives a round trip
+//! through its encoding; each protection group is on six distinct known nodes, two per zone; epochs never decrease, and ids and
+//! node identities never change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -15,13 +16,13 @@ use sextant_redo::{
 
 use crate::input::{Input, noise};
 
-/// A history that a program makes.
+/// Applies a sequence of commands generated from the input.
 pub fn commands(data: &[u8]) {
     let mut input = Input::new(data);
     let mut replicas = [MetaState::default(), MetaState::default()];
     let mut index = 0;
     if input.u8() & 1 == 1 {
-        // Zones with room, so that volumes can be made at all.
+        // Register three nodes in each zone, so that volumes can be created.
         for uuid in 0..9 {
             index += 1;
             apply(&mut replicas, index, &register(uuid, (uuid % 3) as u16, None));
@@ -34,7 +35,7 @@ pub fn commands(data: &[u8]) {
     }
 }
 
-/// A history in JSON, and a client's request in JSON.
+/// Parses the input as a JSON client request and as a JSON list of commands, and applies the commands.
 pub fn json(data: &[u8]) {
     let _ = serde_json::from_slice::<Request>(data);
     let Ok(commands) = serde_json::from_slice::<Vec<Command>>(data) else { return };
@@ -123,7 +124,7 @@ fn command(input: &mut Input<'_>, state: &MetaState) -> Command {
             n => *known[n - 1],
         }
     };
-    // The epoch that is current, or any.
+    // Picks the volume's current epoch most of the time, and otherwise an arbitrary one.
     let epoch = |input: &mut Input<'_>, id: VolumeId| match (input.u8() & 3, state.volumes.get(&id)) {
         (1.., Some(volume)) => volume.epoch,
         _ => VolumeEpoch(input.number()),
@@ -179,7 +180,7 @@ fn command(input: &mut Input<'_>, state: &MetaState) -> Command {
     }
 }
 
-/// A step of a replacement: of members that exist, mostly, and decided on the current membership, mostly.
+/// Generates one command of a segment replacement. It usually names existing members and the current membership epoch.
 fn replacing(
     input: &mut Input<'_>,
     state: &MetaState,
@@ -210,7 +211,7 @@ fn replacing(
     }
 }
 
-/// Programs that begin with a cluster that has room.
+/// Returns seeds for [`commands`], most of which start by registering enough nodes to create volumes.
 #[must_use]
 pub fn command_seeds() -> Vec<Vec<u8>> {
     let mut seeds: Vec<_> = (0..6).map(|n| [&[1], &noise(n + 40, 40 << n)[..]].concat()).collect();
@@ -218,7 +219,7 @@ pub fn command_seeds() -> Vec<Vec<u8>> {
     seeds
 }
 
-/// Histories and requests as JSON.
+/// Returns seeds for [`json`]: command lists and requests in JSON.
 #[must_use]
 pub fn json_seeds() -> Vec<Vec<u8>> {
     let histories = command_seeds().into_iter().map(|program| {

@@ -1,7 +1,7 @@
-//! What a PostgreSQL client can send: the startup packet, frames, messages.
+//! Fuzzes the decoding of PostgreSQL client input: the startup packet, frames and messages.
 //!
-//! What must hold: no bytes panic; what a message announces is what can be read out of it; nothing is made of a frame
-//! before it is whole.
+//! Invariants: no input causes a panic; the counts and lengths in a decoded message match its contents; an incomplete frame is
+//! never decoded.
 
 use bytes::{BufMut, BytesMut};
 use sextant_engine::wire::frontend::{self, Frontend};
@@ -9,7 +9,7 @@ use sextant_engine::wire::{startup, stream};
 
 const FRAME_BYTES_MAX: usize = 1 << 16;
 
-/// A connection from its first byte on.
+/// Decodes the input as the bytes of a client connection, starting with the startup packet.
 pub fn stream(data: &[u8]) {
     let _ = startup::decode(data);
     messages(data);
@@ -29,7 +29,7 @@ fn messages(data: &[u8]) {
         message(frame.tag, &frame.body);
     }
     assert_eq!(taken + buffer.len(), data.len(), "no byte is lost or made up");
-    // A body without a frame around it: what a fuzzer finds without the length.
+    // Also decode the input as an unframed message, so that the fuzzer need not guess a matching length.
     if let Some((tag, body)) = data.split_first() {
         message(*tag, body);
     }
@@ -58,7 +58,7 @@ fn framed(tag: u8, body: &[u8]) -> Vec<u8> {
     out
 }
 
-/// A session's beginning, and one of every message.
+/// Returns seeds: each kind of message, a whole session, and an SSL request.
 #[must_use]
 pub fn seeds() -> Vec<Vec<u8>> {
     let mut session = Vec::new();

@@ -1,7 +1,7 @@
-//! Redo: patches, records and batches as they come from a disk or a socket, and one record applied to one page.
+//! Fuzzes the decoding of redo patches, records and batches, and applying a record to a page.
 //!
-//! What must hold: no bytes panic; what decodes obeys the format's rules; a batch cut at one of its records is a valid
-//! batch of the records before; an error leaves the page as it was; what apply does is what the patches say.
+//! Invariants: no input causes a panic; decoded values obey the rules of the format; a batch truncated after any record is a valid
+//! batch; a failed apply leaves the page unchanged; a successful apply has exactly the effect of the record's patches.
 
 use bytes::Bytes;
 use sextant_redo::batch::{BATCH_HEADER, BATCH_MAGIC, BatchRecords, MAX_BATCH, cut_after};
@@ -16,7 +16,7 @@ use crate::input::{Input, noise};
 
 const CRC_AT: usize = BATCH_HEADER - 4;
 
-/// Patches, records and batches of these bytes, as they are and with what guards them put right.
+/// Decodes the input as patches, records and batches, both unchanged and with the batch header and checksum repaired.
 pub fn decode(data: &[u8]) {
     for patch in Patches::new(data).flatten() {
         assert_eq!(patch.check(), Ok(()), "a decoded patch stays inside the body");
@@ -60,7 +60,7 @@ fn batch(bytes: &Bytes) {
         (before, end) = (record.links.lsn, range.end);
     }
     assert_eq!((before, end), (header.last, header.total_len()));
-    // Every cut would be quadratic in what a fuzzer grows.
+    // Try only the first eight truncation points: trying all would take time quadratic in the input size.
     for (n, (_, record)) in records.iter().enumerate().take(8) {
         let cut = cut_after(&batch, record.links.lsn).expect("a record of the batch");
         let cut = Batch::decode(&cut).expect("a cut batch is a batch");
@@ -73,7 +73,7 @@ fn seal(bytes: &mut [u8]) {
     bytes[CRC_AT..BATCH_HEADER].copy_from_slice(&crc.to_le_bytes());
 }
 
-/// These bytes with a batch's magic, length and checksum.
+/// Returns `data` with a valid batch magic, length and checksum written into it.
 fn sealed(data: &[u8]) -> Option<Bytes> {
     if data.len() < BATCH_HEADER || data.len() > MAX_BATCH {
         return None;
@@ -85,7 +85,7 @@ fn sealed(data: &[u8]) -> Option<Bytes> {
     Some(Bytes::from(bytes))
 }
 
-/// The same, and the header says of the records what they say themselves.
+/// Like `sealed`, but also sets the header's record count and LSNs to match the records.
 fn consistent(data: &[u8]) -> Option<Bytes> {
     let mut bytes = sealed(data)?.to_vec();
     let header = BatchHeader::decode(&bytes).ok()?;
@@ -100,7 +100,7 @@ fn consistent(data: &[u8]) -> Option<Bytes> {
     Some(Bytes::from(bytes))
 }
 
-/// One patch, as a program says it; always inside the body.
+/// Generates a patch from the input. The patch always lies within the page body.
 fn patch<'a>(input: &mut Input<'a>) -> Patch<'a> {
     let offset = PAGE_HEADER + input.below(PAGE_BODY);
     let room = PAGE_SIZE - offset;
@@ -123,7 +123,7 @@ fn patch<'a>(input: &mut Input<'a>) -> Patch<'a> {
     }
 }
 
-/// A batch as a writer makes it.
+/// Generates a valid batch from the input, using the writer's batch builder.
 fn write(input: &mut Input<'_>) -> Bytes {
     let segment = SegmentId { volume: VolumeId(input.number()), pg: PgId(u32::from(input.u16())) };
     let mut builder = BatchBuilder::new(segment, VolumeEpoch(input.number()));
@@ -143,7 +143,7 @@ fn write(input: &mut Input<'_>) -> Bytes {
     builder.seal(last, Lsn::ZERO).1
 }
 
-/// Valid batches, and programs that make some.
+/// Returns seeds for [`decode`]: valid batches, and the inputs that generate them.
 #[must_use]
 pub fn decode_seeds() -> Vec<Vec<u8>> {
     let programs = (0..6).map(|n| noise(n, 24 << n)).collect::<Vec<_>>();
@@ -151,7 +151,7 @@ pub fn decode_seeds() -> Vec<Vec<u8>> {
     batches.chain(programs.clone()).collect()
 }
 
-/// One record, its LSNs and patches from the input, on one page.
+/// Builds a record from the input, applies it to a page, and checks the result.
 pub fn apply_record(data: &[u8]) {
     let mut input = Input::new(data);
     let mut target = Page::zero();
@@ -189,7 +189,7 @@ pub fn apply_record(data: &[u8]) {
     }
 }
 
-/// What a record makes of a page, byte by byte.
+/// Applies a record to a copy of the page in the simplest possible way, as a reference for `apply`.
 fn naive(record: &Record<'_>, before: &Page) -> Page {
     let mut bytes = before.0.to_vec();
     for patch in record.patches() {
@@ -208,7 +208,7 @@ fn naive(record: &Record<'_>, before: &Page) -> Page {
     after
 }
 
-/// Records with one patch of each kind, encoded and as programs.
+/// Returns seeds for [`apply_record`]: one encoded patch of each kind, and inputs that generate patches.
 #[must_use]
 pub fn apply_seeds() -> Vec<Vec<u8>> {
     let head = [10, 20, 1];

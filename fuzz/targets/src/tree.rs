@@ -1,4 +1,5 @@
-//! A B+tree does what an ordered map does, over a cache of the smallest size; and the pages that its log makes hold the same.
+//! Checks that a B+tree behaves like an ordered map with the smallest possible page cache, and that replaying its log yields the
+//! same contents.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, ControlFlow};
@@ -15,7 +16,7 @@ use crate::input::{Input, noise};
 
 type Model = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// A program of puts, removes and look-ups.
+/// Runs puts, removes and lookups generated from the input against both the tree and a map.
 pub fn against_a_map(data: &[u8]) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().expect("a runtime");
     runtime.block_on(run(data));
@@ -45,12 +46,12 @@ async fn run(data: &[u8]) {
         }
     }
     same(&pool, tree, &model).await;
-    // Everything again, from the log alone.
+    // Rebuild the pages from the log alone and compare again.
     let reopened = BufferPool::new(store.crash(), PAGE_SIZE).expect("a pool");
     same(&reopened, tree, &model).await;
 }
 
-/// Keys that are dense, share long prefixes, are long, or are anything.
+/// Generates a key: a small integer, a key with a long common prefix, a long key, or arbitrary bytes.
 fn key(input: &mut Input<'_>) -> Vec<u8> {
     match input.u8() % 4 {
         0 => u32::from(input.u16() % 600).to_be_bytes().to_vec(),
@@ -112,7 +113,7 @@ async fn scan(pool: &Arc<BufferPool>, tree: Tree, direction: Direction) -> Vec<(
     }
 }
 
-/// Programs.
+/// Returns pseudo-random seeds for [`against_a_map`].
 #[must_use]
 pub fn seeds() -> Vec<Vec<u8>> {
     (0..6).map(|n| noise(n + 60, 100 << n)).collect()

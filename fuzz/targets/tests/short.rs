@@ -1,11 +1,11 @@
-//! Every fuzz target for a moment, on the stable compiler: its seeds, its seeds with small damage, and raw bytes.
+//! Runs every fuzz target briefly on the stable compiler, with its seeds, slightly mutated seeds, and random bytes.
 
 use proptest::prelude::*;
 use proptest::sample::Index;
 use proptest::test_runner::TestRunner;
 use sextant_fuzz_targets::{TARGETS, Target};
 
-/// Something done to an input.
+/// A mutation of a seed input.
 #[derive(Debug, Clone)]
 enum Change {
     Flip(Index, u8),

@@ -1,112 +1,108 @@
-//! What an archive answers when it does not do what it was asked for.
+//! Errors of archive operations.
 
-/// Why an archive did not do something.
+/// An error from an archive operation.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ArchiveError {
-    /// The name is taken.
+    /// An object with this name already exists.
     #[error("{object} exists already in the archive")]
     Exists {
-        /// The object.
         object: String,
     },
-    /// There is no such object.
+    /// The object does not exist.
     #[error("{object} is not in the archive")]
     Missing {
-        /// The object.
         object: String,
     },
-    /// The object ends before the bytes that were asked for.
+    /// The object ends before the end of the requested byte range.
     #[error("{object} is cut short: it ends before byte {end}")]
     Short {
-        /// The object.
         object: String,
-        /// Where it should reach.
+        /// The end offset of the requested range.
         end: u64,
     },
-    /// The archive knows who asks and does not allow it, or does not know who asks.
-    #[error("the archive refuses access to {object}, check credentials and rights: {why}")]
+    /// The object store rejected the credentials or denied permission.
+    #[error("the archive refuses access to {object}, check credentials and permissions: {why}")]
     Refused {
-        /// The object.
         object: String,
-        /// As the store says.
+        /// The object store's error message.
         why: String,
     },
-    /// No answer, or one that does not tell whether it was done.
+    /// The request failed or timed out, and may or may not have taken effect.
     #[error("the archive gave no clear answer for {object}: {why}")]
     Unclear {
-        /// The object.
         object: String,
-        /// As the store or its client says.
+        /// The error message from the object store or its client library.
         why: String,
     },
-    /// The volume is encrypted, and there is no key.
+    /// The volume is encrypted, and this process has no archive key.
     #[error(
-        "{folder} in the archive belongs to an encrypted volume, and this process has no key for the archive. Name it with \
-         archive_key_file or archive_key_command, for a command with --archive-key-file. Nothing is lost: with its key all of it can be read"
+        "{folder} in the archive belongs to an encrypted volume, and this process has no key for the archive. Set it with \
+         archive_key_file or archive_key_command, or pass --archive-key-file to a command. No data is lost: the volume is \
+         readable with its key"
     )]
     NoKey {
-        /// The volume's folder.
+        /// The volume's folder in the archive.
         folder: String,
     },
-    /// The volume is encrypted, and none of the keys is its own.
+    /// The volume is encrypted, and none of this process's archive keys can unwrap its key.
     #[error(
-        "{folder} in the archive is protected by another key than the one that this process has for the archive. With its own all of it can \
-         be read: name that, or add it to the file as a line of its own"
+        "{folder} in the archive is protected by another key than the one that this process has for the archive. With the right key \
+         the volume can be read: configure that key, or add it to the key file on a separate line"
     )]
     WrongKey {
-        /// The volume's folder.
+        /// The volume's folder in the archive.
         folder: String,
     },
-    /// Objects are encrypted, and their key is not there.
+    /// The volume's objects are encrypted, but its wrapped key is missing from the archive.
     #[error(
-        "objects of {folder} are encrypted, and the key in that folder of the archive is gone. Without it they cannot be read: bring it back from a copy"
+        "objects of {folder} are encrypted, and the key in that folder of the archive is gone. Without it they cannot be read: \
+         restore the key object from a backup"
     )]
     KeyGone {
-        /// The volume's folder.
+        /// The volume's folder in the archive.
         folder: String,
     },
-    /// It is there, but not what was written.
+    /// The object exists but is corrupt.
     #[error("{object} in the archive is damaged: {why}")]
     Damaged {
-        /// The object.
         object: String,
-        /// What is wrong.
+        /// A description of the corruption.
         why: String,
     },
-    /// An address that leads to no archive.
+    /// The archive address is invalid or cannot be opened.
     #[error("{address:?} cannot be used as an archive: {why}")]
     Address {
-        /// As given.
+        /// The address as the user specified it.
         address: String,
-        /// What is wrong with it.
+        /// The reason why the address cannot be used.
         why: String,
     },
-    /// The place lacks the marker of the archive that was there before.
+    /// The location lacks the marker object of the expected archive, for example because a share is not mounted.
     #[error(
         "the archive is not where it was: {why}, so nothing is written there. Mount it again. If it is lost for good, \
          `sextant history init` begins a new one"
     )]
     Unidentified {
-        /// What was found.
+        /// Whether the marker is missing, damaged, or that of another archive.
         why: &'static str,
     },
-    /// The store works, but not as the history needs it.
+    /// The object store is reachable but lacks a guarantee that archiving relies on.
     #[error("this store cannot keep a history: {why}")]
     Unsuitable {
-        /// What it does.
+        /// The guarantee that the store violated.
         why: &'static str,
     },
 }
 
 impl ArchiveError {
-    /// True when the same request may have another answer later, without anybody doing anything.
+    /// Whether the error may be transient, so that a retry can succeed without operator action.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         matches!(self, ArchiveError::Unclear { .. })
     }
 
-    /// True when another key would help.
+    /// Whether the error is caused by a missing or wrong archive key.
     #[must_use]
     pub fn is_locked(&self) -> bool {
         matches!(self, ArchiveError::NoKey { .. } | ArchiveError::WrongKey { .. })

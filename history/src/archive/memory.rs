@@ -1,5 +1,5 @@
-//! An archive in memory, with the faults of a real one: for tests and the simulator. It is deterministic: whoever owns it
-//! decides what goes wrong, and what time it is.
+//! An in-memory archive with fault injection, for tests and the simulator. It is deterministic: the caller controls the faults and
+//! the clock.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -9,28 +9,28 @@ use bytes::Bytes;
 
 use super::{Answer, Archive, ArchiveError, Listing, LocalFuture, ObjectInfo, Upload};
 
-/// What is asked of the archive, with the object's or folder's name.
+/// An archive operation, with the name of the object or folder that it targets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Operation<'a> {
-    /// An object is created, at once or as the end of an upload.
+    /// Creates an object, either directly or by finishing an upload.
     Create(&'a str),
-    /// Bytes are read.
+    /// Reads a byte range of an object.
     Read(&'a str),
-    /// A folder is listed.
+    /// Lists a folder.
     List(&'a str),
-    /// An object is deleted.
+    /// Deletes an object.
     Delete(&'a str),
 }
 
-/// What goes wrong with an operation.
+/// A fault to inject into an archive operation.
 pub enum Fault {
-    /// The archive cannot be reached, or is full: nothing happens.
+    /// The archive is unreachable or full: the operation fails and has no effect.
     Away,
-    /// It is done, but the answer is lost.
+    /// The operation takes effect, but the response is lost.
     LostAnswer,
-    /// It takes until this future ends.
+    /// The operation is delayed until this future completes.
     Slow(LocalFuture<'static, ()>),
-    /// An existing object is replaced where that was not asked for.
+    /// A create-if-absent request overwrites an existing object.
     IgnoredCondition,
 }
 
@@ -41,7 +41,7 @@ struct Object {
     modified: u64,
 }
 
-/// An archive in memory.
+/// An in-memory [`Archive`] with fault injection.
 pub struct MemoryArchive {
     objects: RefCell<BTreeMap<String, Object>>,
     faults: RefCell<Faults>,
@@ -61,30 +61,30 @@ impl Default for MemoryArchive {
 }
 
 impl MemoryArchive {
-    /// An empty one without faults.
+    /// Creates an empty archive that injects no faults.
     #[must_use]
     pub fn new() -> MemoryArchive {
         let (objects, faults): (_, Faults) = (RefCell::default(), Box::new(|_| None));
         MemoryArchive { objects, faults: RefCell::new(faults), now: Cell::new(0) }
     }
 
-    /// From now on this decides what goes wrong with each operation.
+    /// Sets the callback that chooses the fault, if any, for each later operation.
     pub fn set_faults(&self, faults: impl FnMut(&Operation<'_>) -> Option<Fault> + 'static) {
         *self.faults.borrow_mut() = Box::new(faults);
     }
 
-    /// The time that new objects are stamped with, in seconds of Unix time.
+    /// Sets the modification time given to new objects, as Unix time in seconds.
     pub fn set_now(&self, seconds: u64) {
         self.now.set(seconds);
     }
 
-    /// The names of all objects.
+    /// Returns the names of all objects.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
         self.objects.borrow().keys().cloned().collect()
     }
 
-    /// Changes an object as no user of the archive may: damages it, cuts it, replaces it.
+    /// Modifies a stored object in place, to simulate corruption, truncation or replacement.
     pub fn spoil(&self, object: &str, how: impl FnOnce(&mut Vec<u8>)) {
         if let Some(object) = self.objects.borrow_mut().get_mut(object) {
             let mut bytes = object.bytes.to_vec();
@@ -93,7 +93,7 @@ impl MemoryArchive {
         }
     }
 
-    /// Carries an operation out, with what goes wrong.
+    /// Runs an operation, applying the fault that the callback chooses for it.
     async fn carry_out<T>(
         &self,
         operation: Operation<'_>,

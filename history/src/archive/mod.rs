@@ -1,15 +1,15 @@
-//! The seam to the object store that keeps the history: what its owner may ask of it.
+//! The interface to the object store that holds the archive.
 //!
-//! | module | idea |
+//! | module | contents |
 //! | --- | --- |
-//! | `store` | a folder, S3, Google Cloud Storage or Azure, by the crate `object_store` |
-//! | `encrypted` | encrypted volumes, over any of these |
-//! | `memory` | objects in memory, with faults: for tests and the simulator |
-//! | `multipart` | uploads to a cloud that can be aborted after their process died |
-//! | `probe` | whether a store keeps what the history relies on |
+//! | `store` | a folder, S3, Google Cloud Storage or Azure, through the `object_store` crate |
+//! | `encrypted` | an encryption layer over any other archive |
+//! | `memory` | an in-memory archive with fault injection, for tests and the simulator |
+//! | `multipart` | cloud uploads that can be aborted after their process has died |
+//! | `probe` | a check that a store provides the guarantees below |
 //!
-//! What must hold: an object that was created is there for every later read and listing, whole, and creating it again is
-//! refused. Objects are never changed.
+//! Invariants: once an object is created, every later read and listing sees all of it, and creating it again fails. Objects are
+//! never modified.
 
 mod encrypted;
 mod error;
@@ -35,95 +35,95 @@ pub use memory::{Fault, MemoryArchive, Operation};
 pub use probe::probe;
 pub use store::StoredArchive;
 
-/// A future that stays on the thread that made it.
+/// A boxed future that is not `Send`.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
-/// What the archive answers, some time.
+/// The future that an archive operation returns.
 pub type Answer<'a, T> = LocalFuture<'a, Result<T, ArchiveError>>;
 
-/// An object in a folder.
+/// The metadata of one object in a folder listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ObjectInfo {
-    /// The last part of its name.
+    /// The last component of the object's name.
     pub name: String,
-    /// Its length.
+    /// The object's size.
     pub bytes: u64,
-    /// When it was made, in seconds of Unix time by the store's clock.
+    /// The creation time, as Unix time in seconds by the store's clock.
     pub modified: u64,
 }
 
-/// What is in a folder.
+/// The contents of an archive folder.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Listing {
-    /// Its objects, by name.
+    /// The objects in the folder, sorted by name.
     pub objects: Vec<ObjectInfo>,
-    /// The last parts of the names of the folders in it, sorted.
+    /// The names of the subfolders (last component only), sorted.
     pub folders: Vec<String>,
 }
 
-/// The seam. Names of objects are paths with `/` between their parts.
+/// An object store that holds archived data. Object names are `/`-separated paths.
 pub trait Archive {
-    /// Makes a whole object; [`ArchiveError::Exists`] if there is one of this name.
+    /// Creates an object in one request. Fails with [`ArchiveError::Exists`] if the name is taken.
     fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> Answer<'a, ()>;
 
-    /// Begins an object that comes in parts. Only for names that nobody else can have, for it replaces what is there.
+    /// Starts a multipart upload. It overwrites any existing object, so use it only for names that no other writer can choose.
     fn upload<'a>(&'a self, object: &'a str) -> Answer<'a, Box<dyn Upload + 'a>>;
 
-    /// Reads exactly these bytes of an object.
+    /// Reads exactly the given byte range of an object.
     fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> Answer<'a, Bytes>;
 
-    /// Reads a whole object, which takes `bytes` as its folder lists it.
+    /// Reads a whole object. `bytes` is the object's size in the folder listing.
     fn whole<'a>(&'a self, object: &'a str, bytes: u64) -> Answer<'a, Bytes> {
         self.read(object, 0..bytes)
     }
 
-    /// Lists a folder, but not those in it. One that does not exist is empty.
+    /// Lists a folder, non-recursively. A folder that does not exist is reported as empty.
     fn list<'a>(&'a self, folder: &'a str) -> Answer<'a, Listing>;
 
-    /// Deletes an object; it is no error if it is gone already.
+    /// Deletes an object. Deleting a missing object is not an error.
     fn delete<'a>(&'a self, object: &'a str) -> Answer<'a, ()>;
 
-    /// Discards the parts of unfinished uploads into a folder that were begun before a time (Unix time in seconds), and says how many
-    /// uploads these were. A process that dies leaves them behind, and no listing shows them.
+    /// Discards unfinished uploads into a folder that started before the given time (Unix time in seconds), and returns their
+    /// number. A process that dies leaves such uploads behind, and listings do not show them.
     fn discard_uploads<'a>(&'a self, _folder: &'a str, _before: u64) -> Answer<'a, usize> {
         Box::pin(std::future::ready(Ok(0)))
     }
 
-    /// Has everything that is made of a volume from now on encrypted, by whoever makes it. An archive without keys refuses.
+    /// Turns on encryption for all objects that any process writes for the volume from now on. Fails if this archive has no keys.
     fn protect(&self, (cluster, volume): (ClusterId, VolumeId)) -> Answer<'_, ()> {
         let folder = volume_folder(cluster, volume);
         Box::pin(std::future::ready(Err(ArchiveError::NoKey { folder })))
     }
 }
 
-/// An object that comes in parts, and exists once it is finished.
+/// A multipart upload. The object exists only after the upload is finished.
 pub trait Upload {
-    /// Adds a part. All but the last one have the same length, of [`PART`] bytes.
+    /// Adds a part. Every part except the last must be [`PART`] bytes long.
     fn part(&mut self, bytes: Bytes) -> Answer<'_, ()>;
 
-    /// Makes the object of the parts.
+    /// Completes the upload, which creates the object.
     fn finish(&mut self) -> Answer<'_, ()>;
 
-    /// Gives the parts up, which some stores would keep and bill.
+    /// Aborts the upload and discards its parts, which some stores would otherwise retain and charge for.
     fn abandon(&mut self) -> Answer<'_, ()>;
 }
 
-/// The keys of this process.
+/// The archive keys of this process.
 static KEYS: OnceLock<Arc<[ArchiveKey]>> = OnceLock::new();
 
-/// Has this process use these keys for encrypted volumes in archives: the first one protects new volumes, and each opens what it protects.
-/// A process belongs to one cluster, so this is decided once for all of it; the first call counts.
+/// Sets the archive keys for this process. The first key wraps the keys of new volumes; every key is tried for unwrapping. A
+/// process belongs to one cluster, so the keys are global, and only the first call has an effect.
 pub fn use_keys(keys: Vec<ArchiveKey>) {
     let _ = KEYS.set(keys.into());
 }
 
-/// Opens an archive as [`StoredArchive::open`] does, with the settings of this process's environment and its keys.
+/// Opens an archive as [`StoredArchive::open`] does, using this process's environment variables and archive keys.
 pub fn open(address: &str) -> Result<EncryptedArchive, ArchiveError> {
     let stored = Rc::new(StoredArchive::from_environment(address)?);
     Ok(EncryptedArchive::new(stored, KEYS.get().cloned().unwrap_or_default()))
 }
 
-/// Makes an object whose name nobody else can have, as a run's. That it exists already means that an earlier try got
-/// through: clients of object stores try again by themselves when an answer is lost.
+/// Creates an object whose name no other writer can choose, such as a run. "Already exists" counts as success: it means that an
+/// earlier attempt succeeded, because object store clients retry automatically when a response is lost.
 pub async fn create_own(archive: &dyn Archive, object: &str, bytes: Bytes) -> Result<(), ArchiveError> {
     match archive.create(object, bytes).await {
         Err(ArchiveError::Exists { .. }) => Ok(()),
@@ -131,8 +131,8 @@ pub async fn create_own(archive: &dyn Archive, object: &str, bytes: Bytes) -> Re
     }
 }
 
-/// Requests for small objects that one reader has under way at a time.
+/// The maximum number of concurrent requests for small objects per reader.
 pub(crate) const CONCURRENT: usize = 32;
 
-/// Bytes of each part of an upload but the last.
+/// The size in bytes of every part of a multipart upload except the last.
 pub const PART: usize = 8 * 1024 * 1024;

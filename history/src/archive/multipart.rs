@@ -1,5 +1,5 @@
-//! Multipart uploads that can be found again. A cloud keeps and bills the parts of an upload whose process died, and the client library
-//! cannot list them. So each upload has a small object beside it with its ID until it ends.
+//! Multipart uploads that can be found and aborted after a crash. A cloud store retains and charges for the parts of an unfinished
+//! upload, and the client library cannot list them. Each upload therefore records its ID in a small object until it ends.
 
 use bytes::Bytes;
 use object_store::multipart::{MultipartStore, PartId};
@@ -8,10 +8,10 @@ use object_store::{Error, MultipartId};
 use super::store::{answer, path};
 use super::{Answer, Archive, ArchiveError, Upload};
 
-/// What the name of such an object begins with. The name of the uploaded object follows.
+/// The name prefix of the object that records an upload's ID. The name of the uploaded object follows it.
 const RECORD: &str = "upload-";
 
-/// An upload under way.
+/// A multipart upload in progress, whose ID is recorded in the archive.
 pub(super) struct RecordedUpload<'a> {
     archive: &'a dyn Archive,
     store: &'a dyn MultipartStore,
@@ -35,7 +35,7 @@ impl<'a> RecordedUpload<'a> {
     ) -> Result<Self, ArchiveError> {
         let id = store.create_multipart(&path(object)?).await.map_err(answer(object))?;
         if let Err(error) = super::create_own(archive, &record_of(object), Bytes::from(id.clone())).await {
-            // It has no parts yet, so it costs nothing if this fails, too.
+            // The upload has no parts yet, so it costs nothing if the abort fails too.
             let _ = store.abort_multipart(&path(object)?, &id).await;
             return Err(error);
         }
@@ -60,7 +60,7 @@ impl Upload for RecordedUpload<'_> {
                 .complete_multipart(&path(self.object)?, &self.id, parts)
                 .await
                 .map_err(answer(self.object))?;
-            // The object is complete. A record that stays is discarded later.
+            // The object is complete. If deleting the upload record fails, a later cleanup removes it.
             let _ = self.archive.delete(&record_of(self.object)).await;
             Ok(())
         })
@@ -83,7 +83,7 @@ async fn abort(
     }
 }
 
-/// See [`Archive::discard_uploads`].
+/// Implements [`Archive::discard_uploads`] for a cloud store.
 pub(super) async fn discard(
     archive: &dyn Archive,
     store: &dyn MultipartStore,

@@ -1,17 +1,17 @@
-//! Whether a store keeps what the history relies on. Some that speak S3's protocol ignore conditions: two keepers would
-//! then both believe that they had made the same list.
+//! Checks that an object store provides the guarantees that archiving relies on. Some S3-compatible stores ignore conditional
+//! writes, so two archiving nodes could both believe that they had created the same run list.
 
 use bytes::Bytes;
 
 use super::{Archive, ArchiveError};
 
-/// Tries it with an object of its own, which is deleted afterwards. `random` keeps two probes apart. To be called when
-/// history is switched on, and by each keeper when it starts.
+/// Tests the store with a temporary object, which is deleted afterwards. `random` keeps concurrent probes apart. Call this when
+/// archiving is enabled, and whenever an archiving node starts.
 pub async fn probe(archive: &dyn Archive, random: u64) -> Result<(), ArchiveError> {
     let object = format!("probe-{random:016x}");
     archive.create(&object, Bytes::from_static(b"first")).await?;
     let found = try_object(archive, &object).await;
-    // What was found out counts more than a probe that stays.
+    // An error from the probe takes precedence over a failure to delete the probe object.
     let deleted = archive.delete(&object).await;
     found.and(deleted)
 }
@@ -20,15 +20,15 @@ async fn try_object(archive: &dyn Archive, object: &str) -> Result<(), ArchiveEr
     let unsuitable = |why| Err(ArchiveError::Unsuitable { why });
     match archive.create(object, Bytes::from_static(b"second")).await {
         Err(ArchiveError::Exists { .. }) => {}
-        Ok(()) => return unsuitable("it creates an object that exists already, although asked not to"),
+        Ok(()) => return unsuitable("it ignores conditional writes and overwrites existing objects"),
         Err(error) => return Err(error),
     }
     if archive.read(object, 1..4).await? != "irs" {
-        return unsuitable("a read of a part of an object gives other bytes");
+        return unsuitable("a range read returns the wrong bytes");
     }
     let listing = archive.list("").await?;
     if !listing.objects.iter().any(|found| found.name == object && found.bytes == 5) {
-        return unsuitable("an object that was just made is not listed");
+        return unsuitable("a newly created object is missing from the listing");
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! An archive in a folder or in a cloud's object store.
+//! An archive stored in a local folder or in a cloud object store.
 
 use std::ffi::OsString;
 use std::ops::Range;
@@ -14,23 +14,23 @@ use url::Url;
 use super::multipart::{self, RecordedUpload};
 use super::{Answer, Archive, ArchiveError, Listing, ObjectInfo, Upload};
 
-/// Beginnings of the settings that a cloud's store takes, as its own tools name them in the environment.
+/// The prefixes of the environment variables that configure the cloud stores, as used by the providers' own tools.
 const SETTINGS: [&str; 3] = ["AWS_", "AZURE_", "GOOGLE_"];
 
-/// How often a write is tried that conflicts with another one.
+/// The maximum number of attempts for a write that conflicts with a concurrent write.
 const CONFLICTS_MAX: usize = 3;
 
-/// An archive in a folder or in a cloud's object store.
+/// An [`Archive`] stored in a local folder or in a cloud object store.
 pub struct StoredArchive {
     store: Box<dyn ObjectStore>,
     kind: Kind,
 }
 
-/// Where the parts of unfinished uploads are.
+/// The kind of store, which determines where the parts of unfinished uploads are held.
 enum Kind {
-    /// In files beside the objects.
+    /// A local folder: the parts are in files next to the objects.
     Folder(PathBuf),
-    /// With the cloud's store.
+    /// A cloud store: the provider holds the parts.
     #[cfg_attr(
         not(feature = "clouds"),
         expect(dead_code, reason = "only builds with that feature open a cloud")
@@ -44,7 +44,7 @@ impl std::fmt::Debug for StoredArchive {
     }
 }
 
-/// Opens the store of a cloud.
+/// Opens a cloud object store.
 #[cfg(feature = "clouds")]
 fn cloud(url: &Url, settings: impl Iterator<Item = (String, String)>) -> Result<StoredArchive, String> {
     use object_store::prefix::PrefixStore;
@@ -76,7 +76,7 @@ fn cloud(_: &Url, _: impl Iterator<Item = (String, String)>) -> Result<StoredArc
     Err("this build keeps archives in folders alone (feature `clouds`)".to_owned())
 }
 
-/// Deletes the files in which the library gathers an object, `NAME#NUMBER`, that were last written before a time.
+/// Deletes the staging files of the `object_store` library (`NAME#NUMBER`) that were last modified before `before`.
 #[expect(clippy::disallowed_methods, reason = "the library neither lists nor deletes these files")]
 fn discard_staged(folder: &std::path::Path, before: u64) -> std::io::Result<usize> {
     use std::os::unix::fs::MetadataExt;
@@ -98,9 +98,9 @@ fn discard_staged(folder: &std::path::Path, before: u64) -> std::io::Result<usiz
 }
 
 impl StoredArchive {
-    /// Opens a folder (a path or `file://`), or `s3://BUCKET/PATH`, `gs://BUCKET/PATH` or `az://CONTAINER/PATH`, with
-    /// credentials, region and endpoint from `settings`, which are the variables of the environment. Nothing is sent yet:
-    /// [`super::probe`] tries it.
+    /// Opens a folder (a path or `file://`), `s3://BUCKET/PATH`, `gs://BUCKET/PATH` or `az://CONTAINER/PATH`. Credentials, region
+    /// and endpoint come from `settings`, which are environment variables. No request is sent; use [`super::probe`] to test the
+    /// store.
     pub fn open(
         address: &str,
         settings: impl IntoIterator<Item = (String, String)>,
@@ -110,7 +110,7 @@ impl StoredArchive {
             Ok(url) if url.scheme() != "file" => url,
             Ok(url) => {
                 let folder =
-                    url.to_file_path().map_err(|()| bad("it is no path on this machine".to_owned()))?;
+                    url.to_file_path().map_err(|()| bad("it is not a local path".to_owned()))?;
                 return StoredArchive::folder(&folder);
             }
             Err(url::ParseError::RelativeUrlWithoutBase) => {
@@ -119,32 +119,33 @@ impl StoredArchive {
             Err(error) => return Err(bad(error.to_string())),
         };
         if !matches!(url.scheme(), "s3" | "gs" | "az") {
-            return Err(bad("it is none of a folder, s3://, gs:// and az://".to_owned()));
+            return Err(bad("expected a folder or an s3://, gs:// or az:// URL".to_owned()));
         }
         let settings =
             settings.into_iter().filter(|(key, _)| SETTINGS.iter().any(|cloud| key.starts_with(cloud)));
         cloud(&url, settings).map_err(bad)
     }
 
-    /// The same with the settings of this process's environment.
+    /// Like [`StoredArchive::open`], with the settings taken from this process's environment.
     pub fn from_environment(address: &str) -> Result<StoredArchive, ArchiveError> {
         let settings = std::env::vars_os();
         let text = |(key, value): (OsString, OsString)| key.into_string().ok().zip(value.into_string().ok());
         StoredArchive::open(address, settings.filter_map(text))
     }
 
-    /// Opens a folder, which must exist: a share that is not mounted is not taken for an empty archive.
+    /// Opens a folder, which must exist, so that an unmounted share is not mistaken for an empty archive.
     pub fn folder(folder: &std::path::Path) -> Result<StoredArchive, ArchiveError> {
         let store = LocalFileSystem::new_with_prefix(folder).map_err(|error| ArchiveError::Address {
             address: folder.display().to_string(),
             why: error.to_string(),
         })?;
-        // An answer is given once the object is on disk.
+        // With fsync, a write is acknowledged only after the object is on disk.
         Ok(StoredArchive { store: Box::new(store.with_fsync(true)), kind: Kind::Folder(folder.to_owned()) })
     }
 
-    /// S3 refuses a conditional write with 409 while another one is under way, which may still fail. The library reports that as it
-    /// reports an object that exists, so the store is asked whether there is one.
+    /// Creates an object if it does not exist. S3 rejects a conditional write with 409 while another write is in progress,
+    /// although that write may still fail. The library reports this as "already exists", so this function checks whether the
+    /// object really exists.
     async fn create_new(&self, object: &str, bytes: Bytes) -> Result<(), ArchiveError> {
         let (path, payload) = (path(object)?, PutPayload::from(bytes));
         for _ in 0..CONFLICTS_MAX {
@@ -173,7 +174,7 @@ impl StoredArchive {
             Ok(bytes) if bytes.len() as u64 == wanted => Ok(bytes),
             Ok(_) => Err(short()),
             Err(error) => match answer(object)(error) {
-                // A store says in its own way that the range lies behind the end.
+                // Stores differ in how they report a range past the end of the object, so check the object's size.
                 unclear @ ArchiveError::Unclear { .. } => match self.store.head(&path).await {
                     Ok(meta) if meta.size < range.end => Err(short()),
                     _ => Err(unclear),
@@ -192,7 +193,7 @@ pub(super) fn path(object: &str) -> Result<Path, ArchiveError> {
     Path::parse(object).map_err(bad)
 }
 
-/// What a store's error means.
+/// Returns a function that converts an `object_store` error for `object` into an [`ArchiveError`].
 pub(super) fn answer(object: &str) -> impl Fn(Error) -> ArchiveError + use<> {
     let object = object.to_owned();
     move |error| {
@@ -268,7 +269,7 @@ impl Archive for StoredArchive {
     }
 }
 
-/// An object that comes in parts.
+/// A multipart upload into a local folder.
 struct Parts<'a> {
     object: &'a str,
     parts: Box<dyn MultipartUpload>,

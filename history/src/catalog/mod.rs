@@ -1,6 +1,6 @@
-//! The volumes of an archive, and which of them had a name at a given time.
+//! Lists the volumes in an archive, and resolves which volume had a given name at a given time.
 //!
-//! What must hold: a name is never resolved by guessing. If the records leave two volumes possible, both are named in the error.
+//! Invariant: a name is never resolved by guessing. If the records allow several volumes, the error names all of them.
 
 use std::collections::BTreeSet;
 
@@ -12,53 +12,53 @@ use crate::list::{About, DocumentError, Names, Naming, newest_in};
 use crate::name::{hex, volume_folder};
 use crate::survey::volumes;
 
-/// Parts of the names under which a volume is set aside when another one takes its place.
+/// Substrings of the names that a volume is renamed to when another volume replaces it.
 const SET_ASIDE: [&str; 2] = [".before-rewind-", ".before-follow-"];
 
-/// A volume that has a description in the archive.
+/// A volume that has a description in the archive, with its past and present names.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// Its cluster and ID.
+    /// The volume's cluster and ID.
     pub of: (ClusterId, VolumeId),
-    /// Its newest description.
+    /// The volume's newest description.
     pub about: About,
-    /// Its names, the oldest first.
+    /// The volume's names, oldest first.
     pub names: Vec<Naming>,
 }
 
 impl Entry {
-    /// Its newest name.
+    /// Returns the volume's most recent name.
     #[must_use]
     pub fn name(&self) -> &str {
         self.names.last().map_or(&self.about.name, |last| &last.name)
     }
 
-    /// Each of its names, with the time until which it had it.
+    /// Returns each of the volume's names with the time at which it was replaced, or `None` for the most recent name.
     pub fn periods(&self) -> impl Iterator<Item = (&Naming, Option<u64>)> {
         self.names.iter().zip(self.names.iter().skip(1).map(|next| Some(next.since)).chain([None]))
     }
 }
 
-/// Why a name leads to no single volume.
+/// The reason why a name does not resolve to exactly one volume.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Unresolved<'c> {
-    /// No volume ever had it.
+    /// No volume ever had the name.
     Unknown,
-    /// Each of these may be meant.
+    /// The name could refer to any of these volumes.
     Ambiguous(Vec<&'c Entry>),
 }
 
-/// The volumes of an archive.
+/// The list of volumes in an archive.
 #[derive(Debug, Clone, Default)]
 pub struct Catalog {
-    /// By cluster and ID.
+    /// The volumes, sorted by cluster and ID.
     pub volumes: Vec<Entry>,
-    /// Why some encrypted volumes are not among them.
+    /// The key error that caused encrypted volumes to be left out, if any were.
     pub locked: Option<ArchiveError>,
 }
 
 impl Catalog {
-    /// Reads the volumes of one cluster, or of all.
+    /// Reads the volumes of one cluster, or of all clusters if `cluster` is `None`.
     pub async fn read(archive: &dyn Archive, cluster: Option<ClusterId>) -> Result<Catalog, DocumentError> {
         let mut all = volumes(archive).await?;
         all.retain(|of| cluster.is_none_or(|cluster| cluster == of.0));
@@ -73,13 +73,14 @@ impl Catalog {
         Ok(catalog)
     }
 
-    /// The volume with this ID.
+    /// Returns the volume with this cluster and ID.
     #[must_use]
     pub fn get(&self, of: (ClusterId, VolumeId)) -> Option<&Entry> {
         self.volumes.iter().find(|entry| entry.of == of)
     }
 
-    /// The volume that `text` names at a time (Unix time in microseconds), or now. A text that was never a name may be an ID.
+    /// Returns the volume that had the name `text` at time `at` (Unix time in microseconds; `None` means now). If no volume ever
+    /// had that name, `text` is parsed as a volume ID.
     pub fn resolve(&self, text: &str, at: Option<u64>) -> Result<&Entry, Unresolved<'_>> {
         let had_name = |entry: &&Entry| entry.names.iter().any(|naming| naming.name == text);
         let holders: Vec<&Entry> = self.volumes.iter().filter(had_name).collect();
@@ -90,7 +91,8 @@ impl Catalog {
         if holders.iter().map(|entry| entry.of.0).collect::<BTreeSet<_>>().len() > 1 {
             return Err(Unresolved::Ambiguous(holders));
         }
-        // Such a name stands for one line of history, also at times when that line had the original name.
+        // The name of a replaced volume always refers to that volume, even at times when it still had its original name, so ignore
+        // the time.
         let at = at.filter(|_| !SET_ASIDE.iter().any(|part| text.contains(part))).unwrap_or(u64::MAX);
         let periods = || {
             let all = holders.iter().flat_map(|entry| entry.periods().map(move |period| (*entry, period)));
@@ -100,7 +102,8 @@ impl Catalog {
             periods()
                 .filter(|(_, (naming, until))| naming.since <= at && until.is_none_or(|until| at < until))
         };
-        // Names are unique in a cluster: a volume that was seen with the name later has replaced one that was dropped.
+        // Names are unique within a cluster, so the volume most recently observed with the name has replaced any dropped volume
+        // that had it.
         let seen = covering()
             .filter_map(|(entry, (naming, _))| Some((naming.seen.filter(|seen| *seen <= at)?, entry)));
         if let Some((_, entry)) = seen.max_by_key(|(seen, _)| *seen) {
@@ -113,8 +116,8 @@ impl Catalog {
         }
     }
 
-    /// The volume whose history shows what clients of `live`, which has `name` now, saw at a time. It is another one only if it is a
-    /// relative that had the name then, never an unrelated volume that was dropped.
+    /// Returns the volume whose archive holds what clients of `live` (now named `name`) saw at time `at`. The result differs from
+    /// `live` only if a volume with the same root ancestor had the name at that time; it is never an unrelated dropped volume.
     pub fn predecessor(
         &self,
         live: (ClusterId, VolumeId),
@@ -132,7 +135,7 @@ impl Catalog {
         }
     }
 
-    /// The oldest ancestor that is known.
+    /// Returns the volume's oldest known ancestor.
     fn root(&self, entry: &Entry) -> (ClusterId, VolumeId) {
         let origin = |of: &(ClusterId, VolumeId)| {
             self.get(*of)?.about.origin.as_ref().map(|origin| (origin.cluster, origin.volume))
@@ -149,13 +152,13 @@ fn single(found: Vec<&Entry>) -> Result<&Entry, Unresolved<'_>> {
     }
 }
 
-/// Reads a volume's ID: `17`, `id:17`, or the 16 hexadecimal digits of its folder.
+/// Parses a volume ID: `17`, `id:17`, or the 16 hexadecimal digits of its folder name.
 #[must_use]
 pub fn parse_id(text: &str) -> Option<VolumeId> {
     hex(text).or_else(|| text.strip_prefix("id:").unwrap_or(text).parse().ok()).map(VolumeId)
 }
 
-/// Reads one volume. `None` if it has no description.
+/// Reads the catalog entry of one volume. Returns `None` if the volume has no description.
 pub async fn read_entry(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),

@@ -1,4 +1,4 @@
-//! Names through rewinds, drops and the archives of older builds.
+//! Tests name resolution across rewinds, dropped volumes, and archives written by older builds.
 
 use sextant_redo::{Copying, Geometry, Lsn, Origin, Segments, VolumeEpoch};
 
@@ -22,13 +22,13 @@ fn about(name: &str, origin: Option<u64>) -> About {
     About { format: ABOUT_FORMAT, name: name.into(), geometry, segments, window_h: 24, origin }
 }
 
-/// Records that a volume was seen at a time, which is also its epoch.
+/// Records the volume's description at time `micros`, which also serves as its epoch.
 fn see(archive: &MemoryArchive, volume: u64, about: &About, micros: u64, is_new_name: bool) {
     let sighting = Sighting { micros, epoch: VolumeEpoch(micros), is_new_name };
     block_on(describe(archive, (CLUSTER, VolumeId(volume)), about, sighting)).expect("recorded");
 }
 
-/// The volume that is meant, or the candidates.
+/// Resolves a name to a volume ID, or returns the candidate IDs as the error.
 fn resolve(archive: &MemoryArchive, text: &str, at: Option<u64>) -> Result<u64, Vec<u64>> {
     match block_on(Catalog::read(archive, None)).expect("readable").resolve(text, at) {
         Ok(entry) => Ok(entry.of.1.0),
@@ -46,7 +46,7 @@ fn a_name_follows_a_rewind_and_its_undo() {
     assert_eq!(resolve(&archive, "main", None), Ok(2));
     see(&archive, 1, &about("main", None), 30, true);
     see(&archive, 2, &about(LEFT, Some(1)), 30, true);
-    // A storage node that asked for the name before the undo reports it late.
+    // A storage node that fetched the name before the undo reports it late.
     see(&archive, 2, &about("main", Some(1)), 25, false);
     for (at, volume) in [(Some(5), 1), (Some(19), 1), (Some(20), 2), (Some(29), 2), (Some(30), 1), (None, 1)]
     {
@@ -78,7 +78,7 @@ fn a_name_that_older_builds_left_with_two_volumes_is_ambiguous() {
     assert_eq!(resolve(&archive, "main", None), Ok(1));
     assert_eq!(old(2, about("main", Some(1))), Ok(true));
     assert_eq!(resolve(&archive, "main", None), Err(vec![1, 2]));
-    // After the upgrade the present is known, and the past still is not.
+    // After the upgrade the current name resolves, but past times are still ambiguous.
     see(&archive, 1, &about("main", None), 50, false);
     see(&archive, 2, &about(LEFT, Some(1)), 50, false);
     assert_eq!(

@@ -1,5 +1,5 @@
-//! Runs merged into a new one, as a machine that asks for the bytes that it needs and hands out those that it has made. It may
-//! run on any thread.
+//! Merges runs into a new run. The merge is a state machine without I/O: it requests the bytes to read and returns the bytes to
+//! write, so it can run on any thread.
 
 use std::ops::Range;
 
@@ -12,25 +12,25 @@ use crate::run::{
     WriteError,
 };
 
-/// Why runs could not be folded. They stay as they are.
+/// An error while merging (folding) runs. The input runs are left unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum FoldError {
-    /// A part cannot be read, or the new run not be stored.
+    /// An input run could not be read, or the new run could not be stored.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// What the parts have does not make a run.
+    /// The entries of the input runs do not form a valid run.
     #[error("runs do not fit together: {0}")]
     Write(#[from] WriteError),
-    /// The runs are not neighbours of one group.
+    /// The runs are not adjacent runs of one protection group.
     #[error("only neighbouring runs of one group can be folded, but {above} does not follow {below}")]
     Apart {
-        /// A run.
+        /// The earlier of the two runs.
         below: Box<RunId>,
-        /// The next one.
+        /// The later run, which should have started where `below` ends.
         above: Box<RunId>,
     },
-    /// There is nothing to fold.
+    /// No input runs were given.
     #[error("there is no run to fold")]
     Nothing,
 }
@@ -41,18 +41,18 @@ impl From<RunError> for FoldError {
     }
 }
 
-/// What a fold needs or has.
+/// The next action that the caller of [`Fold::step`] must perform.
 #[derive(Debug)]
 pub enum Step {
-    /// Read these bytes and [`Fold::give`] them.
+    /// Read this byte range and pass it to [`Fold::give`].
     Read(Wanted),
-    /// Store the next bytes of the new run: [`PART`] of them, fewer at its end.
+    /// Store the next bytes of the new run: [`PART`] bytes, or fewer at the end.
     Write(Bytes),
-    /// All bytes were handed out.
+    /// The new run is complete.
     Done(FinishedRun),
 }
 
-/// Runs being folded.
+/// The state of a merge of adjacent runs into one run.
 pub struct Fold {
     id: RunId,
     sweep: Range<PageId>,
@@ -69,7 +69,7 @@ impl std::fmt::Debug for Fold {
 }
 
 impl Fold {
-    /// Begins to fold these runs, which must follow one another.
+    /// Starts merging `runs`, which must be adjacent and in LSN order.
     pub fn new(runs: Vec<Run>) -> Result<Fold, FoldError> {
         let (first, last) = runs.first().zip(runs.last()).ok_or(FoldError::Nothing)?;
         let id = RunId { group: first.id().group, from: first.id().from, to: last.id().to };
@@ -89,19 +89,19 @@ impl Fold {
         })
     }
 
-    /// Gives the new run these seal times.
+    /// Sets the batch seal times to store in the new run.
     #[must_use]
     pub fn with_times(self, times: SealTimes) -> Fold {
         Fold { times, ..self }
     }
 
-    /// What the new run will be of.
+    /// Returns the protection group and LSN range of the new run.
     #[must_use]
     pub fn id(&self) -> &RunId {
         &self.id
     }
 
-    /// Goes on until something is needed or ready.
+    /// Advances the merge until it needs input or has output.
     pub fn step(&mut self) -> Result<Step, FoldError> {
         loop {
             if let Some(writer) = &mut self.writer
@@ -126,9 +126,9 @@ impl Fold {
         }
     }
 
-    /// Takes the bytes that a [`Step::Read`] asked for.
+    /// Supplies the bytes that a [`Step::Read`] requested.
     pub fn give(&mut self, run: usize, bytes: &Bytes) -> Result<(), FoldError> {
-        // Headers come from the newest run down, and the newest part of the sweep tells how far it has come.
+        // Headers arrive newest run first, and the newest non-empty sweep range shows how far the sweep has progressed.
         if let Some(header) = self.merge.give(run, bytes)?
             && self.sweep.is_empty()
         {
@@ -137,7 +137,7 @@ impl Fold {
         Ok(())
     }
 
-    /// The new run, begun once every part has given its header.
+    /// Returns the writer of the new run, creating it on first use, which is after all input headers have been read.
     fn writer(&mut self) -> Result<&mut RunWriter, WriteError> {
         match &mut self.writer {
             Some(writer) => Ok(writer),

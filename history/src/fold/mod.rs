@@ -1,7 +1,8 @@
-//! Neighbouring runs made into one: a page of the past then takes fewer reads, and a list stays short.
+//! Compaction ("folding"): merges adjacent runs into one, so that reading a past page takes fewer requests and run lists stay
+//! short.
 //!
-//! All records and images stay; an image that several runs have under one LSN stays once. The parts are read and the new run
-//! is written piece by piece, with about half a MiB of memory for each part.
+//! All records and images are preserved; an image that several runs hold at the same LSN is stored once. The merge is streamed,
+//! and uses about half a MiB of memory per input run.
 
 mod merge;
 mod plan;
@@ -16,8 +17,8 @@ use crate::list::RunInfo;
 use crate::name::{Group, ObjectName};
 use crate::run::{FinishedRun, ReadError, Run, RunId, SealTimes, Wanted};
 
-/// Folds neighbouring runs of a list into a new one, named for list `number` and by a `random` number, and gives its line
-/// for the list. Until a list names it, nobody reads it. Its steps take the processor for some 50 ms each.
+/// Merges adjacent runs into a new run and returns its list entry. The run's name includes the list `number` and `random`. Readers
+/// ignore the run until a published list names it. Each step uses about 50 ms of CPU time.
 pub async fn fold(
     archive: &dyn Archive,
     group: Group,
@@ -47,7 +48,7 @@ pub async fn fold(
             Ok(RunInfo { folds, ..finished.info(number, random) })
         }
         Err(error) => {
-            // Parts that cannot be given up now are the store's to clean; the error that counts is the first one.
+            // If the abort fails, the store must clean up the parts. Report the original error.
             let _ = upload.abandon().await;
             Err(error)
         }

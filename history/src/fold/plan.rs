@@ -1,27 +1,27 @@
-//! Which runs are worth folding.
+//! Chooses which runs to merge (fold).
 
 use std::ops::Range;
 
 use crate::list::RunInfo;
 
-/// So many neighbours are folded at once.
+/// The number of adjacent runs that are merged at once.
 pub const FOLD_RUNS: usize = 32;
-/// Most bytes of a folded run.
+/// The maximum size in bytes of a merged run.
 pub const FOLD_BYTES: u64 = 1024 * 1024 * 1024;
 
-/// The oldest neighbours that are worth folding: [`FOLD_RUNS`] that were folded equally often, or as many as one run can
-/// take. So a byte is written again two or three times at most, however runs differ in size, and a list has about
-/// [`FOLD_RUNS`] runs of each kind besides the full ones.
+/// Returns the oldest range of adjacent runs worth merging: [`FOLD_RUNS`] runs with the same fold count, or as many as fit into
+/// one run. As a result, each byte is rewritten at most two or three times whatever the run sizes, and a list has about
+/// [`FOLD_RUNS`] runs per fold count in addition to the full-size runs.
 #[must_use]
 pub fn plan(runs: &[RunInfo]) -> Option<Range<usize>> {
     (0..runs.len()).find_map(|start| worth_folding(&runs[start..]).map(|count| start..start + count))
 }
 
-/// How many of the first runs are worth folding.
+/// Returns how many runs at the start of `runs` should be merged, if any.
 fn worth_folding(runs: &[RunInfo]) -> Option<usize> {
     let (mut bytes, mut count) = (0, 0);
     for run in runs.iter().take(FOLD_RUNS) {
-        // What lies on both sides of a gap stays apart.
+        // Never merge across a gap in the log, or runs with different fold counts.
         if count > 0 && (runs[count - 1].to != run.from || runs[count - 1].folds != run.folds) {
             return None;
         }

@@ -6,7 +6,7 @@ use crate::archive::{ArchiveError, Fault, MemoryArchive, Operation};
 use crate::run::{Entry, RunBuilder};
 use crate::testing::{Random, Volume, block_on, group};
 
-/// Archives what was logged since the last run, with images of every third page.
+/// Archives the log written since the last run, with images of every third page.
 fn archive_run(archive: &MemoryArchive, volume: &Volume, runs: &mut Vec<RunInfo>) {
     let (from, to) = (runs.last().map_or(Lsn::ZERO, |run| run.to), volume.last(Lsn::MAX));
     let mut builder = RunBuilder::new(group(), from);

@@ -1,40 +1,39 @@
-//! What an archive says of a volume, for a restore when its cluster is gone.
+//! The volume description stored in the archive, which allows a restore after the volume's cluster is gone.
 
 use serde::{Deserialize, Serialize};
 use sextant_redo::{Geometry, Origin, Segments};
 
 use super::document::{self, DocumentFault};
 
-/// The format of [`About`] that this build writes, and the only one that it reads.
+/// The format version of [`About`] that this build writes, and the only one that it reads.
 pub const ABOUT_FORMAT: u32 = 1;
 
-/// A description of a volume.
+/// The archived description of a volume: its name, layout, retention window and origin.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct About {
-    /// [`ABOUT_FORMAT`].
+    /// The format version, [`ABOUT_FORMAT`].
     pub format: u32,
-    /// The volume's name.
     pub name: String,
-    /// How its pages are spread over groups.
+    /// How the volume's pages are distributed over protection groups.
     pub geometry: Geometry,
-    /// What the copies of each group keep.
+    /// Whether all segments of a group are full segments, or some store only the log.
     #[serde(default, skip_serializing_if = "Segments::is_full")]
     pub segments: Segments,
-    /// How many hours back every second can be had.
+    /// The point-in-time recovery window in hours, within which every second can be restored.
     pub window_h: u32,
-    /// Where it began, if it is a branch.
+    /// The volume and LSN that this volume was branched from, if it is a branch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
 }
 
 impl About {
-    /// The bytes of the object.
+    /// Serializes the description for storage in the archive.
     pub fn encode(&self) -> Result<Vec<u8>, DocumentFault> {
         document::encode(self)
     }
 
-    /// Reads an object.
+    /// Parses a stored description.
     pub fn decode(bytes: &[u8]) -> Result<About, DocumentFault> {
         document::decode(bytes, ABOUT_FORMAT)
     }

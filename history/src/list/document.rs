@@ -1,53 +1,53 @@
-//! Lists and descriptions as they are stored: JSON for people and other tools, with a checksum for us.
+//! The stored form of run lists and volume descriptions: JSON, which people and other tools can read, with a checksum.
 //!
-//! `{"crc32c":"0123abcd",` and the rest of the object. The checksum, in 8 hex digits, covers all bytes behind that comma:
-//! a digit that changed on a disk would else make a valid list that loses history.
+//! A document is `{"crc32c":"0123abcd",` followed by the rest of the JSON object. The checksum (8 hex digits) covers all bytes
+//! after that comma. Without it, one corrupted digit could yield a valid list that loses archived data.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// What stands in front of the checksum's digits, and behind them.
+/// The text before and after the checksum digits.
 const FRONT: (&[u8], &[u8]) = (b"{\"crc32c\":\"", b"\",");
 const DIGITS: usize = 8;
-/// The longest document that is read: a list of 400,000 runs.
+/// The maximum size in bytes of a document that is read, enough for a list of 400,000 runs.
 pub(crate) const DOCUMENT_MAX: u64 = 64 * 1024 * 1024;
 
-/// What is wrong with a document.
+/// The reason why a stored JSON document is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DocumentFault {
-    /// It does not begin as one.
-    #[error("is no document of a history")]
+    /// The object does not start with the checksum field that every document has.
+    #[error("is not an archive document")]
     Foreign,
-    /// Its bytes are not as they were written.
+    /// The checksum does not match.
     #[error("is damaged: its checksum is {stored} but its bytes give {computed}")]
     Damaged {
-        /// As found.
+        /// The checksum stored in the document.
         stored: String,
-        /// As computed.
+        /// The checksum computed from the document's bytes.
         computed: String,
     },
-    /// It is longer than any.
+    /// The object exceeds the maximum document size.
     #[error("has {bytes} bytes, more than the {DOCUMENT_MAX} that are read")]
     TooLong {
-        /// So many.
+        /// The object's size.
         bytes: u64,
     },
-    /// Another build wrote it.
+    /// The document has a format version that this build does not support.
     #[error("has format {format}, which this build does not know: read it with a later one")]
     Format {
-        /// As found.
+        /// The format version in the document.
         format: u64,
     },
-    /// It is whole, but says something impossible.
+    /// The checksum matches, but the contents are invalid.
     #[error("is wrong: {why}")]
     Wrong {
-        /// What.
+        /// A description of the invalid contents.
         why: String,
     },
 }
 
-/// The bytes of a document. `value` must become a JSON object with fields.
+/// Serializes `value` as a checksummed document. `value` must serialize to a non-empty JSON object.
 pub(super) fn encode(value: &impl Serialize) -> Result<Vec<u8>, DocumentFault> {
     let wrong = |why: &dyn std::fmt::Display| DocumentFault::Wrong { why: why.to_string() };
     let json = serde_json::to_vec(value).map_err(|error| wrong(&error))?;
@@ -56,7 +56,7 @@ pub(super) fn encode(value: &impl Serialize) -> Result<Vec<u8>, DocumentFault> {
     Ok([FRONT.0, crc.as_bytes(), FRONT.1, rest].concat())
 }
 
-/// Reads a document of the one format that is known.
+/// Verifies and parses a document, which must have format version `known`.
 pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8], known: u32) -> Result<T, DocumentFault> {
     let (stored, rest) = bytes
         .strip_prefix(FRONT.0)

@@ -1,13 +1,13 @@
-//! Lists: which runs a protection group has. The newest list alone says what the archive holds; objects that it does not
-//! name are left-overs, or belong to readers of an older list.
+//! Run lists: the manifests that name the archived runs of a protection group. Only the newest list defines what the archive
+//! holds; objects that it does not name are garbage, or are retained for readers of an older list.
 //!
-//! | module | idea |
+//! | module | contents |
 //! | --- | --- |
 //! | `document` | JSON with a checksum |
-//! | `about` | what a volume is |
-//! | `names` | the names that a volume has had |
+//! | `about` | the description of a volume |
+//! | `names` | the past and present names of a volume |
 //! | `wrapped_key` | the key of an encrypted volume |
-//! | `publish` | finding the newest one, and the rule by which a new one counts |
+//! | `publish` | finding the newest document, and publishing a new one |
 
 mod about;
 mod document;
@@ -27,25 +27,25 @@ pub use wrapped_key::WrappedKey;
 
 use crate::name::ObjectName;
 
-/// The format of [`List`] that this build writes, and the only one that it reads.
+/// The format version of [`List`] that this build writes, and the only one that it reads.
 pub const LIST_FORMAT: u32 = 1;
 
-/// A run, as a list names it.
+/// The entry for one run in a run list.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RunInfo {
-    /// The last part of the object's name.
+    /// The last component of the run's object name.
     pub object: String,
-    /// It has all records above this LSN...
+    /// The exclusive lower bound of the run's LSN range.
     pub from: Lsn,
-    /// ...up to this one.
+    /// The inclusive upper bound of the run's LSN range.
     pub to: Lsn,
-    /// The first and the last of its seconds, by their number. Older builds gave them for group 0 only.
+    /// The first and last second in the run's time index. Older builds recorded them for group 0 only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seconds: Option<[u32; 2]>,
-    /// Its length, without its seal times.
+    /// The run's size, excluding its seal times.
     pub bytes: u64,
-    /// How often its records were folded.
+    /// How many times the run's records have been merged (folded) into a larger run.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub folds: u8,
 }
@@ -55,88 +55,88 @@ fn is_zero(folds: &u8) -> bool {
 }
 
 impl RunInfo {
-    /// False for a run of images alone, and for one that only says that the group was idle.
+    /// Whether the run contains log records. False for a run with only page images, and for an empty run of an idle group.
     #[must_use]
     pub fn has_records(&self) -> bool {
         self.from < self.to && self.bytes > crate::run::EMPTY_RUN
     }
 
-    /// True when the run may have records up to `point`, or images of a sweep that had come round by then.
+    /// Whether the run may contain records up to `point`, or images of a sweep that was complete by then.
     #[must_use]
     pub fn serves(&self, point: Lsn) -> bool {
-        // A run that begins at the point has nothing for it, unless one of images alone was folded into it.
+        // A run that starts at `point` is irrelevant to it, unless an image-only run was merged into it.
         self.from < point || self.to <= point || (self.from == point && self.folds > 0)
     }
 }
 
-/// A round through all pages of the group: the runs that it took part in have an image of each page that was ever written. In a
-/// branch these are the pages that the branch has written itself.
+/// A completed pass that archived an image of every page of the group that was ever written. The images are spread over the runs
+/// of that period. In a branch, a sweep covers only the pages that the branch itself has written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Sweep {
-    /// Where its first run began.
+    /// The start LSN of the sweep's first run.
     pub from: Lsn,
-    /// Where its last run ended.
+    /// The end LSN of the sweep's last run.
     pub to: Lsn,
-    /// The highest page LSN of its images, which may be above `to`.
+    /// The highest page LSN among the sweep's images, which may be above `to`.
     pub highest: Lsn,
 }
 
 impl Sweep {
-    /// True when every page as of `point` can be made of this sweep's images and what came behind them.
+    /// Whether every page as of `point` can be reconstructed from this sweep's images and later records.
     #[must_use]
     pub fn complete_at(&self, point: Lsn) -> bool {
         self.to.max(self.highest) <= point
     }
 
-    /// True when the run may have images of this sweep, or what was logged since it began.
+    /// Whether the run may contain images of this sweep, or records logged since the sweep started.
     #[must_use]
     pub fn reaches(&self, run: &RunInfo) -> bool {
-        // A run that ends where the sweep began has nothing of it, unless it is one of images alone, or has one folded in.
+        // A run that ends where the sweep starts is not part of it, unless it is an image-only run or has one merged into it.
         run.to > self.from || (run.to == self.from && (run.from == run.to || run.folds > 0))
     }
 }
 
-/// A sweep that has not come round yet, for the next keeper to go on with.
+/// The progress of an unfinished [`Sweep`], stored so that the next archiving node can resume it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Sweeping {
-    /// Where its first run began.
+    /// The start LSN of the sweep's first run.
     pub from: Lsn,
-    /// The first page that it has not reached.
+    /// The first page that the sweep has not reached yet.
     pub next: PageId,
-    /// The highest page LSN of its images so far.
+    /// The highest page LSN among the sweep's images so far.
     pub highest: Lsn,
 }
 
-/// A list.
+/// The manifest of one protection group's archive: its runs, its sweeps, and the LSN up to which it is archived.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct List {
-    /// [`LIST_FORMAT`].
+    /// The format version, [`LIST_FORMAT`].
     pub format: u32,
-    /// The node that made it.
+    /// The archiving node (keeper) that wrote this list.
     pub keeper: NodeId,
-    /// The last record that is in a run.
+    /// The LSN of the last archived record.
     pub archived: Lsn,
-    /// The CPL up to which all groups of the volume are archived; group 0 alone has it.
+    /// The CPL up to which all groups of the volume are archived. Set only in group 0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub whole: Option<Lsn>,
-    /// The lowest point that may be asked for; group 0 alone has it.
+    /// The lowest LSN that readers may request. Set only in group 0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub floor: Option<Lsn>,
-    /// The runs, by LSN. Where one does not begin where that before it ended there is a gap.
+    /// The runs in LSN order. If a run does not start where the previous run ends, the archived log has a gap.
     pub runs: Vec<RunInfo>,
-    /// The sweeps that came round, by LSN.
+    /// The completed sweeps in LSN order.
     #[serde(default)]
     pub sweeps: Vec<Sweep>,
-    /// The one under way.
+    /// The sweep in progress, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sweeping: Option<Sweeping>,
 }
 
 impl List {
-    /// The list of a group that has no run yet, and whose first one will begin at `from`.
+    /// Returns the list of a group that has no runs yet, and whose first run will start at `from`.
     #[must_use]
     pub fn empty(keeper: NodeId, from: Lsn) -> List {
         let (runs, sweeps) = (Vec::new(), Vec::new());
@@ -144,13 +144,13 @@ impl List {
         List { format: LIST_FORMAT, keeper, archived: from, whole, floor, runs, sweeps, sweeping }
     }
 
-    /// The bytes of the object. A list that would not be read is not written either.
+    /// Validates and serializes the list, so that a list that `decode` would reject is never written.
     pub fn encode(&self) -> Result<Vec<u8>, DocumentFault> {
         self.check()?;
         document::encode(self)
     }
 
-    /// Reads an object.
+    /// Parses and validates a stored list.
     pub fn decode(bytes: &[u8]) -> Result<List, DocumentFault> {
         let list: List = document::decode(bytes, LIST_FORMAT)?;
         list.check().map(|()| list)
@@ -182,13 +182,13 @@ impl List {
         Ok(())
     }
 
-    /// The newest sweep that is complete at the point.
+    /// Returns the newest sweep that is complete at `point`.
     #[must_use]
     pub fn sweep_at(&self, point: Lsn) -> Option<&Sweep> {
         self.sweeps.iter().rev().find(|sweep| sweep.complete_at(point))
     }
 
-    /// Where the log begins that reaches the archived point without a gap.
+    /// Returns the LSN from which the archived log is contiguous up to the last archived record.
     #[must_use]
     pub fn joined_from(&self) -> Lsn {
         let mut begin = self.archived;
@@ -201,7 +201,7 @@ impl List {
         begin
     }
 
-    /// The lowest point behind the last gap as of which all pages can be had; `None` while there is none.
+    /// Returns the lowest LSN after the last gap at which all pages can be reconstructed, or `None` if there is no such LSN yet.
     #[must_use]
     pub fn complete_from(&self) -> Option<Lsn> {
         let begin = self.joined_from();
@@ -212,15 +212,16 @@ impl List {
         round.map(|sweep| sweep.to.max(sweep.highest))
     }
 
-    /// The log that no run has: above the first LSN, up to the second. What lies before the first run counts, too.
+    /// Returns the LSN ranges that no run covers, each as an exclusive start and an inclusive end. Includes the range before the
+    /// first run.
     pub fn gaps(&self) -> impl Iterator<Item = [Lsn; 2]> {
         let ends = std::iter::once(Lsn::ZERO).chain(self.runs.iter().map(|run| run.to));
         let begins = self.runs.iter().map(|run| run.from).chain([self.archived]);
         ends.zip(begins).filter(|(end, begin)| end < begin).map(|(end, begin)| [end, begin])
     }
 
-    /// Puts runs that were made of the log again in the place of a lost one; without any there is a gap. Sweeps that had images in
-    /// the lost run are forgotten.
+    /// Replaces a lost run with runs rebuilt from the log; if `rebuilt` is empty, a gap remains. Removes the sweeps that had
+    /// images in the lost run.
     pub fn replace_lost(&mut self, lost: &RunInfo, rebuilt: Vec<RunInfo>) {
         let Some(at) = self.runs.iter().position(|run| run == lost) else { return };
         self.runs.splice(at..=at, rebuilt);
@@ -228,14 +229,14 @@ impl List {
         self.sweeping = self.sweeping.filter(|sweeping| sweeping.from > lost.to);
     }
 
-    /// Adds a run behind the others.
+    /// Appends a run and advances the archived LSN.
     pub fn push(&mut self, run: RunInfo) {
         self.archived = self.archived.max(run.to);
         self.runs.push(run);
     }
 
-    /// Puts a folded run in the place of the runs that it was made of. False, and nothing changes, if the list does not
-    /// have them all any more.
+    /// Replaces the runs `old` with the run that they were merged into. Returns false and changes nothing if the list no longer
+    /// has all of them.
     #[must_use]
     pub fn replace(&mut self, old: &[RunInfo], folded: RunInfo) -> bool {
         let at = self.runs.windows(old.len().max(1)).position(|runs| runs == old);
@@ -299,7 +300,7 @@ mod tests {
         assert_eq!((gap.joined_from(), gap.complete_from()), (Lsn(20), None));
         gap.sweeps.push(Sweep { from: Lsn(20), to: Lsn(30), highest: Lsn(34) });
         assert_eq!(gap.complete_from(), Some(Lsn(34)));
-        // The log behind the last run was lost, and no run followed yet.
+        // The log after the last run was lost, and no later run has been archived yet.
         gap.archived = Lsn(60);
         assert_eq!((gap.joined_from(), gap.complete_from()), (Lsn(60), None));
     }

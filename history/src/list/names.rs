@@ -1,4 +1,5 @@
-//! The names that a volume has had. A rewind gives a volume's name to another one, so a name alone does not say whose history is meant.
+//! The past and present names of a volume. A rewind transfers a volume's name to another volume, so a name alone does not identify
+//! a volume in the archive.
 
 use serde::{Deserialize, Serialize};
 use sextant_redo::{ClusterId, VolumeEpoch, VolumeId};
@@ -10,34 +11,34 @@ use crate::name::{ObjectName, volume_folder};
 
 const NAMES_FORMAT: u32 = 1;
 
-/// A name that a volume had until the next one began.
+/// One name of a volume, valid from `since` until the volume's next name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Naming {
-    /// The name.
     pub name: String,
-    /// When the volume got it, as Unix time in microseconds. 0 if that is not known.
+    /// When the volume received the name, as Unix time in microseconds, or 0 if unknown.
     pub since: u64,
-    /// A time at which the volume certainly had it. `None` if the name comes from the description of an older build.
+    /// A time at which the volume is known to have had the name. `None` if the name comes from a description written by an older
+    /// build.
     pub seen: Option<u64>,
-    /// The volume's epoch at that time. An exchange of names raises it, so it orders records without a clock.
+    /// The volume epoch at time `seen`. Swapping names raises the epoch, so it orders these records without a clock.
     pub epoch: VolumeEpoch,
 }
 
 impl Naming {
-    /// The name in a description that has no record of names beside it.
+    /// Returns the name record for a volume that has a description but no name history.
     #[must_use]
     pub fn undated(about: &About) -> Naming {
         Naming { name: about.name.clone(), since: 0, seen: None, epoch: VolumeEpoch(0) }
     }
 }
 
-/// The record of a volume's names.
+/// The archive document that lists a volume's past and present names.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Names {
     format: u32,
-    /// The oldest first.
+    /// The names, oldest first.
     pub names: Vec<Naming>,
 }
 
@@ -61,18 +62,18 @@ impl Numbered for Names {
     }
 }
 
-/// When a volume was seen to be as described.
+/// The time and volume epoch at which a volume's description was observed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sighting {
     /// Unix time in microseconds.
     pub micros: u64,
-    /// The volume's epoch.
     pub epoch: VolumeEpoch,
-    /// The volume got its name at this very time.
+    /// Whether the volume received its name at exactly this time.
     pub is_new_name: bool,
 }
 
-/// Records a volume's description and name, unless the archive has them or a newer name. A damaged description is replaced.
+/// Stores a volume's description and name, unless the archive already has them or has a newer name. Replaces a damaged
+/// description.
 pub async fn describe(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
@@ -101,7 +102,7 @@ pub async fn describe(
         }
     }
     if described.as_ref() != Some(about) {
-        // If another process is first, it says the same.
+        // Losing the race is harmless: the other process writes the same description.
         publish(archive, &of, number + 1, about).await?;
     }
     Ok(())

@@ -1,9 +1,10 @@
-//! The rule by which a new list or description counts. Several keepers may believe that they are the one; they agree by the
-//! names of their documents alone.
+//! The protocol for publishing a new run list or volume description. Several nodes may each believe that they are the group's
+//! archiver (keeper); they coordinate only through document names.
 //!
-//! A document has the number above that of the newest one that its maker knows, and is made only if that name is free.
-//! Numbers of deleted ones are free again: who made one looks for a higher one before it counts. In every other case its
-//! maker goes on from the newest, which may turn out to be its own. Only then may a keeper take log for archived.
+//! A writer numbers its document one above the newest that it knows, and creates it only if that name is free. The numbers of
+//! deleted documents become free again, so after creating a document the writer checks that no higher number exists. If either
+//! step fails, the writer continues from the newest document, which may turn out to be its own. A keeper may treat log as archived
+//! only after this.
 
 use bytes::Bytes;
 use sextant_redo::{ClusterId, VolumeId};
@@ -13,24 +14,22 @@ use super::{About, DocumentFault, List, WrappedKey};
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
 use crate::name::{Group, ObjectName, volume_folder};
 
-/// Why a document could not be read or written.
+/// An error while reading or writing an archive document.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DocumentError {
-    /// The archive does not do it.
+    /// The archive operation failed.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    /// The document is wrong.
+    /// The document is invalid.
     #[error("{object} {fault}")]
     Document {
-        /// The object.
         object: String,
-        /// What is wrong with it.
         fault: DocumentFault,
     },
 }
 
 impl DocumentError {
-    /// The number of the list or description whose bytes are damaged, if that is the error.
+    /// Returns the number of the corrupt run list or description, if this error reports one.
     #[must_use]
     pub fn damaged_number(&self) -> Option<u64> {
         let object = match self {
@@ -48,21 +47,21 @@ impl DocumentError {
     }
 }
 
-/// A document of which the one with the highest number counts.
+/// A versioned archive document, where the version with the highest number is the current one.
 pub trait Numbered: Sized {
-    /// Whose it is.
+    /// The owner of the document: a protection group or a volume.
     type Of;
 
-    /// The folder in which it is.
+    /// Returns the folder that holds the owner's documents.
     fn folder(of: &Self::Of) -> String;
 
-    /// The last part of its name.
+    /// Returns the object name of version `number`.
     fn name(number: u64) -> ObjectName;
 
-    /// The bytes of the object.
+    /// Serializes the document.
     fn encode(&self) -> Result<Vec<u8>, DocumentFault>;
 
-    /// Reads an object.
+    /// Parses a stored document.
     fn decode(bytes: &[u8]) -> Result<Self, DocumentFault>;
 }
 
@@ -126,16 +125,15 @@ impl Numbered for WrappedKey {
     }
 }
 
-/// The document that counts.
+/// The current version of a numbered document.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Newest<D> {
-    /// Its number.
+    /// The version number.
     pub number: u64,
-    /// What it says.
     pub document: D,
 }
 
-/// The highest number of such a document in a folder.
+/// Returns the highest version number of a document of type `D` in a folder listing.
 fn highest<D: Numbered>(folder: &[ObjectInfo]) -> Option<u64> {
     let number = |object: &ObjectInfo| match ObjectName::parse(&object.name)? {
         name @ (ObjectName::List { number }
@@ -147,7 +145,7 @@ fn highest<D: Numbered>(folder: &[ObjectInfo]) -> Option<u64> {
     folder.iter().filter_map(number).max()
 }
 
-/// Reads the newest list of a group, or description or key of a volume; `None` where there is none.
+/// Reads the newest run list of a group, or the newest description or key of a volume. Returns `None` if there is none.
 pub async fn newest<D: Numbered>(
     archive: &dyn Archive,
     of: &D::Of,
@@ -156,7 +154,7 @@ pub async fn newest<D: Numbered>(
     newest_in(archive, of, &folder).await
 }
 
-/// The same for a folder that was listed already.
+/// Like [`newest`], but uses an existing folder listing.
 pub async fn newest_in<D: Numbered>(
     archive: &dyn Archive,
     of: &D::Of,
@@ -166,7 +164,7 @@ pub async fn newest_in<D: Numbered>(
     Ok(Some(Newest { number, document: read(archive, of, number, folder).await? }))
 }
 
-/// Reads a document that the folder has.
+/// Reads version `number` of a document, which must appear in the listing `folder`.
 pub(crate) async fn read<D: Numbered>(
     archive: &dyn Archive,
     of: &D::Of,
@@ -188,8 +186,8 @@ pub(crate) async fn read<D: Numbered>(
     document.map_err(|fault| DocumentError::Document { object, fault })
 }
 
-/// Makes document `number`, the one above the newest that its maker knows. True if it counts. Otherwise, and after an error,
-/// its maker must go on from what [`newest`] says then.
+/// Creates version `number` of a document, which must be one above the newest version that the caller knows. Returns true if it
+/// became the current version. After false or an error, the caller must continue from the result of [`newest`].
 pub async fn publish<D: Numbered>(
     archive: &dyn Archive,
     of: &D::Of,
@@ -246,7 +244,7 @@ mod tests {
                 assert_eq!(publish(&archive, &group(), number, &list(5)).await, Ok(true));
             }
             archive.delete(&group().object(ObjectName::List { number: 2 })).await.expect("deleted");
-            // It slept since it had read list 1.
+            // This writer has been paused since it read list 1.
             assert_eq!(publish(&archive, &group(), 2, &list(6)).await, Ok(false));
             let newest = newest::<List>(&archive, &group()).await;
             assert_eq!(newest.map(|newest| newest.map(|newest| newest.number)), Ok(Some(4)));

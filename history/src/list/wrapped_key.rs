@@ -1,22 +1,22 @@
-//! The key of an encrypted volume, as it lies in the archive.
+//! The stored form of an encrypted volume's key.
 
 use serde::{Deserialize, Serialize};
 
 use super::document::{self, DocumentFault};
 
-/// The format of [`WrappedKey`] that this build writes, and the only one that it reads.
+/// The format version of [`WrappedKey`] that this build writes, and the only one that it reads.
 const KEY_FORMAT: u32 = 1;
 const CIPHER: &str = "AES-256-GCM";
 
-/// 32 bytes, wrapped by the operator's key with AES-256 Key Wrap (RFC 3394).
+/// A 32-byte volume key, wrapped by the operator's key with AES-256 Key Wrap (RFC 3394).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct WrappedKey {
-    /// [`KEY_FORMAT`].
+    /// The format version, [`KEY_FORMAT`].
     pub format: u32,
-    /// What objects are encrypted with.
+    /// The name of the cipher that encrypts the volume's objects.
     pub cipher: String,
-    /// In hexadecimal digits.
+    /// The wrapped key in hexadecimal.
     pub key: String,
 }
 

@@ -1,5 +1,5 @@
-//! A keeper as a storage node will have one: it makes runs, lists and folds, and deletes. It goes on by the newest list that
-//! it knows, until it learns that there is a newer one.
+//! A model of a storage node's archiver (keeper), which writes runs and lists, merges runs, and deletes objects. It works from the
+//! newest list that it knows until it learns of a newer one.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -16,7 +16,7 @@ use crate::testing::group;
 
 pub(super) struct Keeper {
     pub(super) id: NodeId,
-    /// What it goes on from; `None` when it must ask.
+    /// The list that this keeper works from; `None` if it must read the newest list first.
     known: Option<Newest<List>>,
 }
 
@@ -25,7 +25,8 @@ impl Keeper {
         Keeper { id: NodeId(id), known: None }
     }
 
-    /// The newest list that it knows, in its own name. `None` if the archive does not say.
+    /// Returns the newest list that this keeper knows, with itself set as the keeper. Returns `None` if the archive cannot be
+    /// read.
     async fn base(&mut self, world: &World) -> Option<Newest<List>> {
         let mut base = match self.known.take() {
             Some(known) => known,
@@ -33,7 +34,7 @@ impl Keeper {
                 let found = newest(&*world.archive, &group()).await.ok()?;
                 let found =
                     found.unwrap_or_else(|| Newest { number: 0, document: List::empty(self.id, Lsn::ZERO) });
-                // Log at or below what anybody took for archived is gone.
+                // Storage nodes have freed the log up to the highest LSN that any keeper considered archived.
                 assert!(found.document.archived >= world.freed, "freed log that is in no run");
                 found
             }
@@ -43,7 +44,7 @@ impl Keeper {
         Some(base)
     }
 
-    /// Makes the next list. Whatever is not a clear yes has it ask for the newest one.
+    /// Publishes the next list. Unless that clearly succeeds, the keeper rereads the newest list next time.
     async fn publish(&mut self, world: &mut World, base: &Newest<List>, list: List) {
         let number = base.number + 1;
         self.known = None;
@@ -54,14 +55,14 @@ impl Keeper {
         }
     }
 
-    /// Archives log up to some point, with images of a few pages and the next part of the sweep.
+    /// Archives the log up to a random LSN, with a few page images and the next part of the sweep.
     pub(super) async fn archive(&mut self, world: &mut World) {
         let Some(base) = self.base(world).await else { return };
         let mut list = base.document.clone();
         let mut from = list.archived;
         let last = world.volume.last(Lsn::MAX);
         if world.random.one_in(25) {
-            // No copy has the log any more.
+            // Simulate log that no segment retains any more.
             from = world.volume.last(Lsn(from.0 + world.random.below(last.since(from) + 1))).max(from);
             if from > list.archived {
                 world.gaps.push((list.archived, from));
@@ -84,7 +85,7 @@ impl Keeper {
         }
     }
 
-    /// Adds images of the sweep's next pages to a run, and notes in the list how far it is.
+    /// Adds images of the sweep's next pages to a run, and records the sweep's progress in the list.
     fn sweep(
         &self,
         world: &mut World,
@@ -106,7 +107,7 @@ impl Keeper {
         next..end
     }
 
-    /// Folds some neighbours, or those that are due.
+    /// Merges the runs that `plan` selects, or else a random range of adjacent runs.
     pub(super) async fn fold(&mut self, world: &mut World) {
         let Some(base) = self.base(world).await else { return };
         let runs = &base.document.runs;
@@ -125,7 +126,7 @@ impl Keeper {
         }
     }
 
-    /// Raises the floor, and leaves out of the list what nobody needs any more.
+    /// Raises the retention floor, and removes runs that are no longer needed from the list.
     pub(super) async fn retain(&mut self, world: &mut World) {
         let Some(base) = self.base(world).await else { return };
         let rise = world.random.below(base.document.archived.since(world.floor) / 2 + 1);
@@ -141,14 +142,14 @@ impl Keeper {
         self.publish(world, &base, list).await;
     }
 
-    /// Deletes what no list that stays names.
+    /// Deletes the objects that no retained list names.
     pub(super) async fn clean(&mut self, world: &World) {
         let _ = clean(&*world.archive, &group(), self.id, &BTreeSet::new(), world.now).await;
     }
 }
 
-/// Adds an image of a page as the page store has one: it may be older than the run, and is then made anew, or newer than its
-/// end. Gives its LSN.
+/// Adds a page image as the page store would supply it, and returns its LSN. The image may be newer than the end of the run; if it
+/// is older than the start of the run, it is rebuilt.
 fn image(world: &mut World, builder: &mut RunBuilder, page: PageId, (from, last): (Lsn, Lsn)) -> Lsn {
     let lowest = from.0.saturating_sub(2_000);
     let complete = Lsn(lowest + world.random.below(last.0 - lowest + 1));

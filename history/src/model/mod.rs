@@ -1,5 +1,5 @@
-//! Random histories against a model: two keepers archive one group's log, fold and delete, while the archive fails and clocks
-//! run on. Whatever they did, every page as of every point that is needed is what it was.
+//! A randomized model test: two keepers archive one group's log, merge runs and delete objects, while the archive fails and time
+//! passes. Every page must remain correctly reconstructible at every retained LSN.
 
 mod keeper;
 mod world;
@@ -9,7 +9,7 @@ use proptest::prelude::*;
 use world::World;
 
 proptest! {
-    // PROPTEST_CASES=10000 tries 2,500 histories.
+    // PROPTEST_CASES=10000 runs 2,500 random scenarios.
     #![proptest_config(ProptestConfig::with_cases(ProptestConfig::default().cases / 4))]
 
     #[test]

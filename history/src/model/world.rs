@@ -1,4 +1,4 @@
-//! The volume, its archive and its keepers, and what must hold between them.
+//! The state of the model test (a volume, its archive and its keepers), and the invariants that it checks.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -13,7 +13,7 @@ use crate::page::{Beginning, GroupHistory, PastPage};
 use crate::retention::LIST_STAYS_S;
 use crate::testing::{Random, Volume, block_on, group};
 
-/// Pages of the group.
+/// The number of pages in the protection group.
 pub(super) const PAGES: u64 = 24;
 
 pub(super) struct World {
@@ -21,32 +21,32 @@ pub(super) struct World {
     pub(super) volume: Volume,
     pub(super) archive: Rc<MemoryArchive>,
     pub(super) now: u64,
-    /// Up to here somebody took the log for archived, and no copy has it any more.
+    /// The LSN up to which a keeper considered the log archived, so that the segments have freed it.
     pub(super) freed: Lsn,
     pub(super) floor: Lsn,
-    /// Points below the floor that stay.
+    /// LSNs below the floor that must remain restorable.
     pub(super) kept: Vec<Lsn>,
-    /// Log that no copy had when it was to be archived.
+    /// The LSN ranges that were lost from all segments before they were archived.
     pub(super) gaps: Vec<(Lsn, Lsn)>,
-    /// When lists were made, whether or not their keepers heard of it.
+    /// The time of each attempt to publish a list, whether or not its keeper received the response.
     made: Vec<u64>,
-    /// Lists that counted.
+    /// The lists that were published successfully.
     lists: Vec<Counted>,
     failing: Rc<Cell<bool>>,
 }
 
-/// A list that counted, and what was promised then.
+/// A successfully published list, and the retention guarantees at that time.
 #[derive(Clone)]
 struct Counted {
     list: List,
     floor: Lsn,
     kept: Vec<Lsn>,
-    /// How many lists had been made with it.
+    /// The number of publish attempts up to and including this list.
     made: usize,
 }
 
 impl World {
-    /// A history of so many steps.
+    /// Runs one random scenario of `steps` steps.
     pub(super) fn run(seed: u64, steps: usize) {
         let (archive, failing) = (Rc::new(MemoryArchive::new()), Rc::new(Cell::new(true)));
         let (faults, on) = (RefCell::new(Random(seed ^ 0xfa17)), failing.clone());
@@ -87,7 +87,7 @@ impl World {
             self.now += 2 * LIST_STAYS_S;
         }
         self.archive.set_now(self.now);
-        // One of the two is slow, and works by what it knew long ago.
+        // The second keeper runs rarely, so it works from stale state.
         let keeper = &mut keepers[usize::from(self.random.one_in(8))];
         match self.random.below(12) {
             0..5 => {
@@ -106,19 +106,19 @@ impl World {
         }
     }
 
-    /// A keeper makes a list.
+    /// Records an attempt to publish a list.
     pub(super) fn makes_list(&mut self) {
         self.made.push(self.now);
     }
 
-    /// It has learnt that its list counts.
+    /// Records that a keeper published `list` successfully.
     pub(super) fn counts(&mut self, list: &List) {
         self.freed = self.freed.max(list.archived);
         let (floor, kept, made) = (self.floor, self.kept.clone(), self.made.len());
         self.lists.push(Counted { list: list.clone(), floor, kept, made });
     }
 
-    /// Reads by the newest list, and by one that somebody may have read within the last hour.
+    /// Checks reads through the newest list, and through an older list that a reader may have loaded within the last hour.
     async fn check(&mut self) {
         self.failing.set(false);
         if let Some(found) = newest::<List>(&*self.archive, &group()).await.expect("readable") {
@@ -135,7 +135,7 @@ impl World {
         self.failing.set(true);
     }
 
-    /// All pages as of one point, as a restore reads them.
+    /// Checks a scan of all pages as of `point`, as a restore performs it.
     async fn scan(&self, history: &GroupHistory<'_>, point: Lsn) {
         let mut missing: BTreeSet<_> =
             self.volume.pages().filter(|page| self.volume.page(*page, point).lsn() > Lsn::ZERO).collect();
@@ -153,7 +153,7 @@ impl World {
         assert!(missing.is_empty(), "{missing:?} are left out as of {point:?}");
     }
 
-    /// Pages as of random points that are needed.
+    /// Checks random pages at random retained LSNs.
     async fn read(&mut self, list: &List, floor: Lsn, kept: &[Lsn]) {
         let history = GroupHistory::new(&*self.archive, group(), list.clone(), Beginning::Empty);
         for _ in 0..20 {
@@ -170,13 +170,14 @@ impl World {
                     assert!(found == self.volume.page(page, point), "{page:?} as of {point:?} is wrong");
                 }
                 Ok(PastPage::OnOrigin(_)) => panic!("{page:?} has no origin"),
-                // What lies behind a gap can be had again once a sweep has come round.
+                // After a gap in the log, pages are unavailable until the next sweep completes.
                 Err(error) => assert!(self.is_behind_gap(list, point), "{error}"),
             }
         }
     }
 
-    /// True when log that no copy had, and no other, is missing between a point and what all pages as of it can be made from.
+    /// Whether log needed to reconstruct pages at `point` is missing, and all of the missing log is explained by simulated log
+    /// loss.
     fn is_behind_gap(&self, list: &List, point: Lsn) -> bool {
         let last = self.volume.last(point);
         if self.gaps.iter().any(|(from, to)| *from < last && last <= *to) {

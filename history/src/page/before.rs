@@ -1,5 +1,6 @@
-//! Pages of a branch as its origin had them, out of the branch's own log: the first record that it has of a page says what the page was
-//! before ([`Patch::AS_ORIGIN`]). So a branch that has logged all pages needs its origin's archive no more, whatever point is asked for.
+//! Recovers a page's contents at the branch point from the branch's own log. The branch's first record for a page contains the
+//! page's prior contents ([`Patch::AS_ORIGIN`]). A branch that has logged all pages therefore no longer needs its origin's archive
+//! for any LSN.
 
 use sextant_redo::patch::Patch;
 use sextant_redo::{Lsn, Page, PageId, Record, page};
@@ -8,8 +9,8 @@ use super::{Beginning, GroupHistory, PastError};
 use crate::run::{EntryKind, ReadError, RunFault};
 
 impl GroupHistory<'_> {
-    /// The page as it was where the branch began, which has no record of it up to `point`. `None` if there is none behind the point
-    /// either, or one of a build that did not say it.
+    /// Returns the page as of the branch point, for a page that the branch has not modified up to `point`. Returns `None` if there
+    /// is no later record for the page either, or if an older build wrote that record without the prior contents.
     pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PastError> {
         let Beginning::Branch(begin) = self.beginning else { return Ok(None) };
         let failed = |source: ReadError| PastError::Read { page, point, source };
@@ -31,7 +32,7 @@ impl GroupHistory<'_> {
     }
 }
 
-/// What the page was before its first record in a branch that began at `begin`.
+/// Extracts a page's prior contents from its first record in a branch that started at `begin`.
 fn ground(record: &Record<'_>, begin: Lsn) -> Option<Page> {
     let mut patches = record.patches().map_while(Result::ok);
     let (first, second) = (patches.next().filter(|_| record.prev_page == Lsn::ZERO)?, patches.next());

@@ -1,7 +1,7 @@
-//! Reads of runs for readers that want many pages: neighbouring chunks come with one request, and are kept for a while.
+//! A chunk cache for readers that fetch many pages: adjacent chunks of a run are read in one request and cached.
 //!
-//! A request to an object store takes about as long for a MiB as for one chunk. Readers that want the same bytes at the same time share
-//! one request.
+//! An object store request takes about as long for one MiB as for one chunk. Concurrent readers of the same bytes share one
+//! request.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -14,15 +14,15 @@ use futures_util::lock::Mutex;
 use crate::archive::Archive;
 use crate::run::{Entry, ReadError, Run};
 
-/// Packed bytes that are kept.
+/// The cache capacity for compressed data, in bytes.
 const PACKED_BYTES: u64 = 64 << 20;
-/// Unpacked chunks that are kept. Each has about eight pages, and 64 KiB.
+/// The number of decompressed chunks to cache. Each is about 64 KiB, or eight pages.
 const UNPACKED_CHUNKS: u64 = 128;
 
-/// A run's object, and a range of its chunks.
+/// A run's object name, and the start and end of a range of its chunks.
 type Key = (String, usize, usize);
 
-/// Values that are loaded once. The oldest ones go when their weights exceed a limit.
+/// A cache whose values are loaded once. The oldest values are evicted when the total weight exceeds a limit.
 struct Loaded<T> {
     values: BTreeMap<Key, Rc<Mutex<Option<T>>>>,
     order: VecDeque<(Key, u64)>,
@@ -52,7 +52,7 @@ impl<T> Loaded<T> {
     }
 }
 
-/// Gives what a slot has, or loads it while others wait. After an error the next reader tries again.
+/// Returns the slot's value, loading it first if necessary while other readers wait. After an error, the next reader retries.
 pub(super) async fn get_or_load<T: Clone, E>(
     slot: &Mutex<Option<T>>,
     load: impl Future<Output = Result<T, E>>,
@@ -64,9 +64,9 @@ pub(super) async fn get_or_load<T: Clone, E>(
     }
 }
 
-/// The chunks that the groups of one volume have read lately.
+/// A cache of recently read chunks, shared by the groups of one volume.
 pub(crate) struct ChunkCache {
-    /// Packed bytes that one request asks for, about.
+    /// The approximate number of compressed bytes to read per request.
     span: u64,
     packed: RefCell<Loaded<Bytes>>,
     unpacked: RefCell<Loaded<Rc<[Entry]>>>,
@@ -77,7 +77,8 @@ impl ChunkCache {
         ChunkCache { span, packed: RefCell::default(), unpacked: RefCell::default() }
     }
 
-    /// The entries of one chunk. Pages in order may come from each of `runs` runs in turn, so a span of each has to fit.
+    /// Returns the entries of one chunk. Consecutive pages may come from each of `runs` runs in turn, so the read size is limited
+    /// to let one read of each run fit in the cache.
     pub(super) async fn entries(
         &self,
         archive: &dyn Archive,

@@ -1,70 +1,71 @@
-//! A page as of a point in the making: entries are taken from the newest down to one that the page can be made from, then
-//! applied in log order.
+//! Reconstructs a page as of an LSN. Entries are collected from newest to oldest until an image or the page's first record is
+//! found, and then applied in log order.
 
 use sextant_redo::{ApplyError, Lsn, Page, PageId, apply, page};
 
 use crate::run::{Entry, EntryKind};
 
-/// Bytes of records that a page may need. The keeper adds an image for every few KiB, so no page that it wrote does.
+/// The maximum total size of the records for one page. The archiver adds an image after every few KiB of records, so a valid
+/// archive never reaches this limit.
 const RECORDS_MAX: usize = 256 * 1024 * 1024;
 
-/// Why a page cannot be made of what a run has of it.
+/// The reason why a page cannot be reconstructed from its archived entries.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ChainError {
-    /// An entry is whole, but not what it should be.
-    #[error("its entry {lsn:?} is no record or image of the page")]
+    /// An entry passed its checksum but is not a valid record or image of the page.
+    #[error("its entry {lsn:?} is not a valid record or image of the page")]
     Entry {
-        /// The entry.
+        /// The LSN of the invalid entry.
         lsn: Lsn,
     },
-    /// Records do not follow one another: one is missing.
+    /// A record could not be applied because an earlier record is missing.
     #[error("{0}")]
     Apply(#[from] ApplyError),
-    /// An image is not what the records before it make.
-    #[error("its image {lsn:?} differs from what its records make")]
+    /// A page image differs from the result of applying the preceding records.
+    #[error("its image {lsn:?} differs from the result of applying its records")]
     Differs {
         /// The image's page LSN.
         lsn: Lsn,
     },
-    /// There are too many.
+    /// The page's records exceed the size limit.
     #[error("it would take more than {RECORDS_MAX} bytes of records")]
     TooLong,
 }
 
-/// Records of a page up to a point, and at best what they begin from.
+/// The records of one page up to an LSN, and the base image to apply them to, if one was found.
 #[derive(Debug, Clone)]
 pub struct PageChain {
     page: PageId,
     point: Lsn,
     image: Option<Page>,
-    /// From the newest down.
+    /// The collected records, newest first.
     records: Vec<Entry>,
     record_bytes: usize,
-    /// The page link of the lowest record.
+    /// The previous-page-LSN link of the oldest collected record.
     begins_at: Option<Lsn>,
 }
 
 impl PageChain {
-    /// Nothing yet of `page` as of `point`.
+    /// Creates an empty chain for `page` as of `point`.
     #[must_use]
     pub fn new(page: PageId, point: Lsn) -> PageChain {
         PageChain { page, point, image: None, records: Vec::new(), record_bytes: 0, begins_at: None }
     }
 
-    /// True when nothing below is needed: there is an image, or the page's first record.
+    /// Whether no older entries are needed, because the chain has an image or the page's first record.
     #[must_use]
     pub fn is_grounded(&self) -> bool {
         self.image.is_some() || self.begins_at == Some(Lsn::ZERO)
     }
 
-    /// True when nothing was found of the page.
+    /// Whether no record or image of the page has been found.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.image.is_none() && self.records.is_empty()
     }
 
-    /// Takes entries of a run, in order, which lie below all that were taken before.
+    /// Adds the page's entries from a sorted slice of a run. They must be older than all entries added before.
     pub fn take(&mut self, entries: &[Entry]) -> Result<(), ChainError> {
         for entry in entries.iter().rev().filter(|e| e.page == self.page && e.lsn <= self.point) {
             if self.is_grounded() {
@@ -74,7 +75,7 @@ impl PageChain {
             match entry.kind {
                 EntryKind::Image => {
                     self.image = Some(entry.image().map_err(|_| bad)?);
-                    // An image may have records from behind the run that it is in.
+                    // An image may already include records from later runs, so drop those records.
                     self.records.retain(|record| record.lsn > entry.lsn);
                 }
                 EntryKind::Record => {
@@ -83,7 +84,7 @@ impl PageChain {
                     if self.record_bytes > RECORDS_MAX {
                         return Err(ChainError::TooLong);
                     }
-                    // A copy, or each small record would hold a whole chunk in memory.
+                    // Copy the bytes, because a slice would pin the whole chunk in memory.
                     let bytes = bytes::Bytes::copy_from_slice(&entry.bytes);
                     self.records.push(Entry { bytes, ..*entry });
                 }
@@ -92,7 +93,8 @@ impl PageChain {
         Ok(())
     }
 
-    /// The page, sealed, from its image or else from `ground`: the zero page, or what a branch's origin has.
+    /// Applies the records and returns the page with its checksum set. The base is the chain's image, or else `ground`: the zero
+    /// page, or the page from a branch's origin.
     pub fn build(self, ground: Page) -> Result<Page, ChainError> {
         let mut target = self.image.unwrap_or(ground);
         for entry in self.records.iter().rev() {

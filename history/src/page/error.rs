@@ -1,4 +1,4 @@
-//! Why a page of the past cannot be had from the archive.
+//! Errors from reconstructing a past version of a page from the archive.
 
 use sextant_redo::{Lsn, PageId};
 
@@ -6,104 +6,94 @@ use super::ChainError;
 use crate::archive::ArchiveError;
 use crate::run::ReadError;
 
-/// Why a page of the past cannot be had from the archive. Nothing of the volume's present is touched by it.
+/// The reason why a past version of a page cannot be reconstructed from the archive. The live volume is unaffected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PastError {
-    /// The keeper has not come so far: ask it to end its run, then read the newest list.
+    /// The log is not archived up to the requested LSN yet. Ask the archiving node to finish its run, then read the newest list.
     #[error("{page:?} as of {point:?} needs {last:?}, but the archive reaches {archived:?} only")]
     NotArchived {
-        /// The page.
         page: PageId,
-        /// The point.
+        /// The requested LSN.
         point: Lsn,
-        /// The group's last record at or below it.
+        /// The LSN of the group's last record at or below `point`.
         last: Lsn,
-        /// Up to where it is archived.
+        /// The LSN up to which the group is archived.
         archived: Lsn,
     },
-    /// The history begins later.
-    #[error("{page:?} as of {point:?} cannot be had: the archive begins at {first:?}")]
+    /// The requested LSN is before the start of the archive.
+    #[error("{page:?} as of {point:?} cannot be reconstructed: the archive begins at {first:?}")]
     BeforeHistory {
-        /// The page.
         page: PageId,
-        /// The point.
+        /// The requested LSN.
         point: Lsn,
-        /// Where the first run begins.
+        /// The start LSN of the first run.
         first: Lsn,
     },
-    /// Log that the page may need was never archived, or its runs are deleted.
-    #[error("{page:?} as of {point:?} cannot be had: the archive lacks the log from {from:?} to {to:?}")]
+    /// Log that the page may need was never archived, or its runs have been deleted.
+    #[error("{page:?} as of {point:?} cannot be reconstructed: the archive lacks the log from {from:?} to {to:?}")]
     Gap {
-        /// The page.
         page: PageId,
-        /// The point.
+        /// The requested LSN.
         point: Lsn,
-        /// Last LSN before the gap.
+        /// The last LSN before the gap.
         from: Lsn,
-        /// Where the archive goes on.
+        /// The LSN at which the archived log resumes.
         to: Lsn,
     },
-    /// There are records of the page, but not what they begin from.
+    /// The archive has records of the page, but no base image to apply them to.
     #[error(
-        "{page:?} as of {point:?} cannot be had: the archive has records of it, but no image before them"
+        "{page:?} as of {point:?} cannot be reconstructed: the archive has records of it, but no image before them"
     )]
     NoImage {
-        /// The page.
         page: PageId,
-        /// The point.
+        /// The requested LSN.
         point: Lsn,
     },
-    /// An object is missing or damaged, or the archive does not answer.
+    /// An object is missing or damaged, or the archive is unreachable.
     #[error("{page:?} as of {point:?} cannot be read: {source}")]
     Read {
-        /// The page.
         page: PageId,
-        /// The point.
+        /// The requested LSN.
         point: Lsn,
-        /// What is wrong.
         source: ReadError,
     },
-    /// The same, while all pages were read.
+    /// Like [`PastError::Read`], but during a scan of all pages.
     #[error("pages as of {point:?} cannot be read: {source}")]
     Scan {
-        /// The point.
+        /// The requested LSN.
         point: Lsn,
-        /// What is wrong.
         source: ReadError,
     },
-    /// The same as [`PastError::Broken`], while all pages were read.
-    #[error("{page:?} as of {point:?} cannot be made of the group's runs: {source}")]
+    /// Like [`PastError::Broken`], but during a scan of all pages.
+    #[error("{page:?} as of {point:?} cannot be reconstructed from the group's runs: {source}")]
     Unfit {
-        /// The page.
         page: PageId,
-        /// The point.
+        /// The requested LSN.
         point: Lsn,
-        /// What is wrong.
         source: ChainError,
     },
-    /// The runs are whole, but what they have of the page does not fit together.
-    #[error("{page:?} as of {point:?} cannot be made of {object} and the runs above it: {source}")]
+    /// The runs are intact, but their entries for the page are inconsistent.
+    #[error("{page:?} as of {point:?} cannot be reconstructed from {object} and later runs: {source}")]
     Broken {
-        /// The page.
         page: PageId,
-        /// The point.
+        /// The requested LSN.
         point: Lsn,
-        /// The lowest run that was used.
+        /// The object name of the oldest run that was used.
         object: String,
-        /// What is wrong.
         source: ChainError,
     },
 }
 
 impl PastError {
-    /// True when a newer list may name other runs in the place of one that is gone: read it and ask again, once.
+    /// Whether a run was missing, possibly because a newer list replaced it. The caller should read the newest list and retry
+    /// once.
     #[must_use]
     pub fn is_stale(&self) -> bool {
         matches!(self.unread(), Some(ReadError::Archive(ArchiveError::Missing { .. })))
     }
 
-    /// True when the same question may have another answer later, without anybody doing anything.
+    /// Whether the error may be transient, so that a retry can succeed without operator action.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self.unread() {

@@ -1,4 +1,4 @@
-//! The links of a group's records, which show how far the log of the whole volume is complete.
+//! Reads the chain links of a group's archived records, which show how far the log of the whole volume is complete.
 
 use sextant_redo::{Lsn, RecordLinks};
 
@@ -6,12 +6,12 @@ use super::{CHUNKS, GroupHistory};
 use crate::run::{EntryKind, ReadError, RunFault};
 
 impl GroupHistory<'_> {
-    /// Where the volume's log begins.
+    /// Returns the LSN at which the volume's log begins.
     pub(crate) fn beginning(&self) -> Lsn {
         self.beginning.lsn()
     }
 
-    /// The lowest consistency point at or above `from` that the times of this history know. Only that of group 0 has times.
+    /// Returns the lowest consistency point at or above `from` in the runs' time tables. Only group 0 has time tables.
     pub(crate) async fn first_known_point(&self, from: Lsn) -> Result<Option<Lsn>, ReadError> {
         let runs = &self.list.runs;
         for at in (0..runs.len()).filter(|at| runs[*at].seconds.is_some() && runs[*at].to >= from) {
@@ -24,7 +24,7 @@ impl GroupHistory<'_> {
         Ok(None)
     }
 
-    /// The links of the records of run `at` that lie above `low`, in order.
+    /// Returns the links of the records above `low` in run `at`, in LSN order.
     pub(crate) async fn links(&self, at: usize, low: Lsn) -> Result<Vec<RecordLinks>, ReadError> {
         let (run, mut links) = (self.run(at).await?, Vec::new());
         for start in (0..run.chunks()).step_by(CHUNKS) {

@@ -1,11 +1,11 @@
-//! A page as of any point, made of a group's runs alone.
+//! Reconstructs a page as of any LSN from a protection group's archived runs.
 //!
-//! From the run that has the point down to the first image, or to the page's first record, then forward by
-//! [`sextant_redo::apply()`], which refuses a record that does not follow. What must hold:
+//! The search goes backwards from the run that contains the LSN until it finds an image or the page's first record. The records
+//! are then applied by [`sextant_redo::apply()`], which rejects a record that does not follow its predecessor. Invariants:
 //!
-//! - Runs are followed as long as each begins where the one below it ended, never across a gap.
-//! - A page of which nothing is found is the zero page only if nothing can be missing: down to where the volume began, or
-//!   through a whole sweep that was complete at the point. In a branch it is the origin's page then.
+//! - The search follows runs only while each starts where the previous one ended, never across a gap.
+//! - A page with no entries is taken to be the zero page only if no entry can be missing: the search reached the start of the
+//!   volume, or covered a whole sweep that was complete at the LSN. In a branch, such a page comes from the origin instead.
 
 mod before;
 mod cache;
@@ -34,19 +34,19 @@ use crate::list::{List, RunInfo};
 use crate::name::Group;
 use crate::run::{ReadError, Run, RunId};
 
-/// Runs that are opened at once, at most, when a page is looked for further and further down.
+/// The maximum number of runs opened concurrently while searching backwards for a page.
 const AHEAD: usize = 16;
-/// Chunks that are read at once, at most, when an image is looked for in a run: about 1 MiB.
+/// The maximum number of chunks read per request while searching a run for an image: about 1 MiB.
 const CHUNKS: usize = 16;
-/// Memory for tables of open runs.
+/// The memory limit for the index tables of open runs.
 const OPEN_BYTES: u64 = 64 * 1024 * 1024;
 
-/// Where the log of a volume begins.
+/// The starting point of a volume's log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Beginning {
-    /// At LSN 0: all pages were zero.
+    /// The log starts at LSN 0, with all pages zero.
     Empty,
-    /// At this point of its origin: pages were as the origin had them.
+    /// The volume is a branch: the log starts at this LSN of its origin, with the origin's pages.
     Branch(Lsn),
 }
 
@@ -59,33 +59,33 @@ impl Beginning {
     }
 }
 
-/// What the records of a page begin from where there is no image.
+/// The base page to which records are applied if the page has no image.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Ground {
     Zero,
     Origin,
 }
 
-/// A page as of a point.
+/// A page reconstructed from the archive as of an LSN.
 #[derive(Debug, Clone)]
 pub enum PastPage {
-    /// Here it is, sealed.
+    /// The complete page, with its checksum set.
     Whole(Page),
-    /// The branch has these records of it, or none; what they begin from is the origin's page as of the branch's
-    /// beginning, with which [`PageChain::build`] makes it.
+    /// The branch's records for the page (possibly none), which still need a base page. Pass the origin's page as of the branch
+    /// point to [`PageChain::build`].
     OnOrigin(PageChain),
 }
 
 type OpeningRun = Rc<Mutex<Option<Rc<Run>>>>;
 
-/// The history of a group, as a list has it.
+/// A reader for the archive of one protection group, based on one run list.
 pub struct GroupHistory<'a> {
     archive: &'a dyn Archive,
     group: Group,
     list: List,
     beginning: Beginning,
     open: RefCell<BTreeMap<String, Rc<Run>>>,
-    /// Runs that are being opened, for others who want them meanwhile.
+    /// The runs that are being opened, so that concurrent readers share one request.
     opening: RefCell<BTreeMap<usize, OpeningRun>>,
     cache: Option<Rc<ChunkCache>>,
 }
@@ -97,7 +97,8 @@ impl std::fmt::Debug for GroupHistory<'_> {
 }
 
 impl<'a> GroupHistory<'a> {
-    /// Reads by this list. Runs that it names may be deleted an hour after the next list: see [`PastError::is_stale`].
+    /// Creates a reader based on `list`. The runs that it names may be deleted an hour after the next list is published: see
+    /// [`PastError::is_stale`].
     #[must_use]
     pub fn new(archive: &'a dyn Archive, group: Group, list: List, beginning: Beginning) -> Self {
         GroupHistory {
@@ -111,12 +112,12 @@ impl<'a> GroupHistory<'a> {
         }
     }
 
-    /// Has pages read through a cache from now on.
+    /// Routes all later page reads through `cache`.
     pub(crate) fn use_cache(&mut self, cache: Rc<ChunkCache>) {
         self.cache = Some(cache);
     }
 
-    /// The list.
+    /// Returns the run list that this reader is based on.
     #[must_use]
     pub fn list(&self) -> &List {
         &self.list
@@ -130,13 +131,13 @@ impl<'a> GroupHistory<'a> {
         self.group
     }
 
-    /// Which group it is.
     pub(crate) fn pg(&self) -> PgId {
         self.group.segment.pg
     }
 
-    /// A page as of `point`. `last` is the group's last record at or below the point, as a read quorum knows it; who
-    /// knows that the whole volume is archived up to the point gives the lower of point and archived point.
+    /// Reconstructs a page as of `point`. `last` is the LSN of the group's last record at or below `point`, according to a read
+    /// quorum. A caller that knows that the whole volume is archived up to `point` passes the lower of `point` and the group's
+    /// archived LSN.
     pub async fn page(&self, page: PageId, point: Lsn, last: Lsn) -> Result<PastPage, PastError> {
         let runs = self.runs_at(page, point, last)?;
         let mut chain = PageChain::new(page, point);
@@ -157,16 +158,16 @@ impl<'a> GroupHistory<'a> {
         }
     }
 
-    /// Fails if not every page can be had as of `point`, up to which the whole volume is archived.
+    /// Checks that every page can be reconstructed as of `point`. The whole volume must be archived up to `point`.
     pub fn check(&self, point: Lsn) -> Result<(), PastError> {
-        // What is missing is missing for every page: the first one stands for them in errors.
+        // A gap affects every page, so errors name page 0.
         let (page, last) = (PageId(0), point.min(self.list.archived));
         let runs = self.runs_at(page, point, last)?;
         runs.clone().try_for_each(|at| self.joined(at, &runs, page, point))?;
         self.ground(&runs, page, point, last).map(drop)
     }
 
-    /// A page that no group of the volume has.
+    /// Returns the result for a page whose protection group was never written.
     pub(crate) fn unwritten(&self, page: PageId, point: Lsn) -> PastPage {
         match self.beginning {
             Beginning::Empty => PastPage::Whole(Page::zero()),
@@ -174,7 +175,7 @@ impl<'a> GroupHistory<'a> {
         }
     }
 
-    /// Fails if run `at`, unless it is the first of `runs`, does not begin where the one below it ended.
+    /// Checks that run `at` starts where the previous run ended, unless it is the first of `runs`.
     fn joined(&self, at: usize, runs: &Range<usize>, page: PageId, point: Lsn) -> Result<(), PastError> {
         let below = at.checked_sub(1).map(|below| self.list.runs[below].to);
         if at > runs.start && below != Some(self.list.runs[at].from) {
@@ -183,12 +184,12 @@ impl<'a> GroupHistory<'a> {
         Ok(())
     }
 
-    /// What a page was of which `runs`, all that matter, have neither an image nor the first record.
+    /// Returns the base for a page that has neither an image nor its first record in `runs`, which are all the relevant runs.
     fn ground(&self, runs: &Range<usize>, page: PageId, point: Lsn, last: Lsn) -> Result<Ground, PastError> {
         let reached = self.list.runs.get(runs.start).filter(|_| !runs.is_empty()).map(|run| run.from);
         let sweep = self.list.sweep_at(point);
         let is_swept = sweep.is_some_and(|sweep| reached.is_some_and(|reached| reached <= sweep.from));
-        // Without any run the group has no record up to the point.
+        // If there are no runs, the group must have no record up to `point`.
         if !is_swept && reached.unwrap_or(last) > self.beginning.lsn() {
             let below = runs.start.checked_sub(1).map(|below| self.list.runs[below].to);
             return Err(self.gap(page, point, below, runs.start));
@@ -199,7 +200,8 @@ impl<'a> GroupHistory<'a> {
         })
     }
 
-    /// The runs that a page as of the point can need: from the newest sweep, or the first run, up to the last record.
+    /// Returns the range of runs that a page as of `point` may need: from the newest complete sweep (or the first run) up to the
+    /// last record.
     fn runs_at(&self, page: PageId, point: Lsn, last: Lsn) -> Result<Range<usize>, PastError> {
         let runs = &self.list.runs;
         if last > self.list.archived {
@@ -215,7 +217,7 @@ impl<'a> GroupHistory<'a> {
         Ok(start..end)
     }
 
-    /// What is missing below run `at`.
+    /// Returns the error for log that is missing before run `at`.
     fn gap(&self, page: PageId, point: Lsn, below: Option<Lsn>, at: usize) -> PastError {
         let to = self.list.runs.get(at).map_or(self.list.archived, |run| run.from);
         match below {
@@ -224,7 +226,7 @@ impl<'a> GroupHistory<'a> {
         }
     }
 
-    /// Takes what run `at` has of the page up to the point, from its end down to an image.
+    /// Adds the page's entries in run `at` to `chain`, going backwards from `point` until it finds an image.
     async fn follow(
         &self,
         chain: &mut PageChain,
@@ -259,7 +261,7 @@ impl<'a> GroupHistory<'a> {
         PastError::Broken { page, point, object, source }
     }
 
-    /// Opens a run, or gives the open one.
+    /// Returns run `at`, opening it if it is not open yet.
     pub(crate) async fn run(&self, at: usize) -> Result<Rc<Run>, ReadError> {
         let RunInfo { object, from, to, bytes, .. } = &self.list.runs[at];
         if let Some(run) = self.open.borrow().get(object) {
@@ -279,8 +281,8 @@ impl<'a> GroupHistory<'a> {
         Ok(run)
     }
 
-    /// Where run `at` is not open yet, opens it and some below it at once: the more, the further down the search is. What
-    /// fails here is tried again if it is needed, and says so then.
+    /// If run `at` is not open yet, opens it and prefetches some earlier runs concurrently; more of them the further back the
+    /// search has gone. Errors are ignored here: a run that is needed is opened again and reports its error then.
     async fn open_from(&self, at: usize, runs: Range<usize>) {
         if !self.open.borrow().contains_key(&self.list.runs[at].object) {
             let ahead = (runs.end - at).min(AHEAD);

@@ -1,17 +1,17 @@
-//! All pages as of a point, in order: each run is read once from end to end, not once for each page. For restores, and to check
-//! an archive: images are compared with what the records before them make.
+//! Scans all pages as of an LSN in page order, reading each run once instead of once per page. Used for restores and to verify an
+//! archive: each image is compared with the result of applying the records before it.
 
 use sextant_redo::{Lsn, Page, PageId, apply, page};
 
 use super::{ChainError, Ground, GroupHistory, PageChain, PastError, PastPage};
 use crate::run::{Entry, EntryKind, Merge, Next, ReadError, Wanted};
 
-/// A walk over all pages that were ever written, as of a point.
+/// A scan of all pages that were ever written, as of an LSN.
 pub struct Scan<'h, 'a> {
     history: &'h GroupHistory<'a>,
     point: Lsn,
     merge: Merge,
-    /// Pages without an image or a first record are the origin's.
+    /// Whether pages without an image or a first record come from a branch's origin.
     has_origin: bool,
     /// The first entry of the next page.
     next: Option<Entry>,
@@ -24,10 +24,10 @@ impl std::fmt::Debug for Scan<'_, '_> {
 }
 
 impl<'a> GroupHistory<'a> {
-    /// Begins to walk over all pages as of `point`; `last` is as in [`GroupHistory::page`]. Pages that the walk leaves out are
-    /// as they were where the volume began.
+    /// Starts a scan of all pages as of `point`; `last` is as in [`GroupHistory::page`]. Pages that the scan omits are unchanged
+    /// since the start of the volume.
     pub async fn scan(&self, point: Lsn, last: Lsn) -> Result<Scan<'_, 'a>, PastError> {
-        // What is missing is missing for every page: the first one stands for them in errors.
+        // A gap affects every page, so errors name page 0.
         let page = PageId(0);
         let (places, mut runs) = (self.runs_at(page, point, last)?, Vec::new());
         for at in places.clone() {
@@ -41,7 +41,7 @@ impl<'a> GroupHistory<'a> {
 }
 
 impl Scan<'_, '_> {
-    /// The next page.
+    /// Returns the next page, or `None` at the end of the scan.
     pub async fn next(&mut self) -> Result<Option<(PageId, PastPage)>, PastError> {
         let point = self.point;
         loop {
@@ -66,7 +66,7 @@ impl Scan<'_, '_> {
                     page::seal(&mut found.0);
                     return Ok(Some((page, PastPage::Whole(found))));
                 }
-                // All of it is newer than the point.
+                // All entries of this page are newer than `point`, so skip it.
                 Forward { waiting, .. } if waiting.is_empty() => {}
                 Forward { waiting, .. } if self.has_origin => {
                     let mut chain = PageChain::new(page, point);
@@ -94,10 +94,10 @@ impl Scan<'_, '_> {
     }
 }
 
-/// A page made from its oldest entry on.
+/// A page being reconstructed by replaying its entries from oldest to newest.
 struct Forward {
     page: Option<Page>,
-    /// Records in front of the first image.
+    /// The records that precede the first image, and so have no base page yet.
     waiting: Vec<Entry>,
 }
 

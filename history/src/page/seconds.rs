@@ -1,4 +1,4 @@
-//! The times that a group's runs have: seal times, and the whole seconds that older builds go by.
+//! Reads the timestamps in a group's runs: batch seal times, and the per-second time table that older builds use.
 
 use std::rc::Rc;
 
@@ -9,26 +9,26 @@ use crate::list::RunInfo;
 use crate::run::{ReadError, Run, RunId, SealTimes, SecondAt};
 
 impl GroupHistory<'_> {
-    /// When the batches of one of the group's runs were sealed.
+    /// Reads the batch seal times of one of the group's runs.
     pub(crate) async fn seal_times(&self, run: &RunInfo) -> Result<SealTimes, ReadError> {
         let id = RunId { group: self.group, from: run.from, to: run.to };
         SealTimes::read(self.archive, &self.group.object(&run.object), id, run.bytes).await
     }
 
-    /// The time table of one of the group's runs.
+    /// Reads the per-second time table of one of the group's runs.
     pub(crate) async fn seconds_of(&self, run: &RunInfo) -> Result<Vec<SecondAt>, ReadError> {
         let id = RunId { group: self.group, from: run.from, to: run.to };
         Ok(Run::open(self.archive, &self.group.object(&run.object), id, run.bytes).await?.seconds().to_vec())
     }
 
-    /// The points at which `second` (Unix time, by the writer's clock) was over: the first CPL behind it of a later second.
-    /// Only the history of group 0 knows them. One as a rule; several where a leap of the clock had the log pass the time
-    /// more than once; none if the archive has nothing before or nothing behind it.
+    /// Returns the LSNs at which `second` (Unix time, by the writer's clock) ended, that is, the first following CPL of a later
+    /// second. Only group 0 has this information. There is normally one LSN; several if the clock jumped so that the log passed
+    /// that time more than once; and none if the archive has nothing before or nothing after that time.
     pub async fn points_at(&self, second: u32) -> Result<Vec<Lsn>, ReadError> {
         let timed = |run: usize| self.list.runs[run].seconds.map(|seconds| (run, seconds));
         let (mut points, mut before) = (Vec::new(), None::<(usize, [u32; 2])>);
         for (run, [first, last]) in (0..self.list.runs.len()).filter_map(timed) {
-            // The time may end in this run if a part of it, or the run before, is not later.
+            // The second can end in this run only if this run or the previous one has a time at or before it.
             if last > second && (first <= second || before.is_some_and(|(_, [first, _])| first <= second)) {
                 let before: Option<Rc<Run>> = match before {
                     Some((run, _)) => Some(self.run(run).await?),
@@ -43,7 +43,7 @@ impl GroupHistory<'_> {
     }
 }
 
-/// Where in `seconds`, which `before` went before, the log leaves the time up to and with `second`.
+/// Returns each CPL in `seconds` at which the time moves past `second`. `before` is the entry that precedes `seconds`.
 fn ends(before: Option<SecondAt>, seconds: &[SecondAt], second: u32) -> impl Iterator<Item = Lsn> {
     let befores = std::iter::once(before).chain(seconds.iter().copied().map(Some));
     befores
@@ -68,7 +68,7 @@ mod tests {
         // Nothing was written in seconds 12 and 13.
         assert_eq!(ends(None, 11), [300]);
         assert_eq!(ends(None, 13), [300]);
-        // Not over yet, or before all that is known.
+        // The second has not ended yet, or precedes all known times.
         assert!(ends(None, 14).is_empty());
         assert!(ends(None, 9).is_empty());
         assert_eq!(ends(Some(at(9, 50)), 9), [100]);

@@ -7,7 +7,7 @@ use crate::list::Sweep;
 use crate::run::RunBuilder;
 use crate::testing::{Random, Volume, block_on, group};
 
-/// Archives the log above `from` up to `to`, with images of these pages as of `to`, and seconds that count mini-transactions.
+/// Archives the log in (`from`, `to`] with images of the given pages as of `to`. Time advances one second per mini-transaction.
 async fn archive_run(
     archive: &MemoryArchive,
     list: &mut List,
@@ -35,11 +35,11 @@ struct Past {
     volume: Volume,
     archive: MemoryArchive,
     list: List,
-    /// Where runs begin and end.
+    /// The LSN boundaries between runs.
     cuts: Vec<Lsn>,
 }
 
-/// Six runs of 20 mini-transactions each over pages 0 to 7; run 2 has images of all.
+/// Builds six runs of 20 mini-transactions each over pages 0 to 7. Run 2 has images of all pages.
 fn past(seed: u64) -> Past {
     let (mut volume, mut random, archive) = (Volume::new(), Random(seed), MemoryArchive::new());
     let (mut list, mut cuts) = (List::empty(NodeId(1), Lsn::ZERO), vec![Lsn::ZERO]);
@@ -97,14 +97,14 @@ fn nothing_is_made_across_a_gap_or_beyond_the_archive() {
     past.list.archived = after_images;
     past.list.runs.truncate(3);
     assert!(matches!(past.page(1, end), Err(PastError::NotArchived { .. })));
-    // Without the first runs only what the images give can be had, and an untouched page may have been anything.
+    // Without the first runs, only pages with an image can be reconstructed; a page with no entries has unknown contents.
     past.list.runs.drain(..2);
     assert_eq!(past.page(1, after_images), Ok(past.volume.page(PageId(1), after_images)));
     assert!(matches!(past.page(8, after_images), Err(PastError::BeforeHistory { .. })));
-    // Unless a sweep has been everywhere.
+    // A complete sweep proves that a page with no entries was never written.
     past.list.sweeps.push(Sweep { from: past.cuts[2], to: after_images, highest: after_images });
     assert_eq!(past.page(8, after_images), Ok(past.volume.page(PageId(8), Lsn::ZERO)));
-    // A sweep whose first run is gone has not.
+    // A sweep whose first run was deleted proves nothing.
     past.list.sweeps[0].from = past.cuts[1];
     assert!(matches!(past.page(8, after_images), Err(PastError::BeforeHistory { .. })));
 }
@@ -121,7 +121,7 @@ fn images_alone_are_found_in_whatever_run_they_were_folded_into() {
     let end = volume.write(&mut random, &[7]);
     block_on(archive_run(&archive, &mut list, &volume, (swept, end), &[]));
     list.sweeps.push(Sweep { from: swept, to: swept, highest: swept });
-    // The first run is needed no more.
+    // The first run is no longer needed.
     list.runs.remove(0);
     for old in [0..1, 0..2, 1..3, 0..3] {
         let (mut list, old) = (list.clone(), list.runs[old].to_vec());
@@ -168,7 +168,7 @@ fn a_branch_tells_what_its_origin_had_of_pages_that_it_has_logged_since() {
 #[test]
 fn a_branch_takes_from_its_origin_what_it_has_not_written() {
     let mut past = past(3);
-    // The branch begins where the first run ended, and its history with it.
+    // The branch and its archive start where the first run ended.
     let (begin, point) = (past.cuts[1], past.cuts[2]);
     past.list.runs.remove(0);
     for page in 0..9 {
@@ -192,7 +192,7 @@ fn a_branch_takes_from_its_origin_what_it_has_not_written() {
         scanned
     });
     assert!(scanned > 3, "{scanned} pages changed in the branch");
-    // Of pages that it has an image of it needs the origin no more; what it never wrote stays the origin's.
+    // Pages with an image in the branch no longer need the origin; pages that the branch never wrote still do.
     let images = (begin, begin);
     let mut list = List::empty(NodeId(1), begin);
     block_on(archive_run(&past.archive, &mut list, &past.volume, images, &[0, 1, 2, 3, 4, 5, 6, 7]));
@@ -264,7 +264,7 @@ fn a_reader_of_all_pages_gets_many_with_one_request() {
     use crate::testing::{Random, Volume, group};
 
     let (archive, mut volume) = (MemoryArchive::new(), Volume::new());
-    // 8 MiB that cannot be compressed.
+    // Write 8 MiB of incompressible data.
     volume.fill(&mut Random(1), 0..1024);
     let (mut builder, point) = (RunBuilder::new(group(), Lsn::ZERO), volume.last(Lsn::MAX));
     volume.batches.iter().for_each(|batch| builder.batch(batch, point, &Default::default()));

@@ -1,4 +1,4 @@
-//! Which objects of a group's folder nobody can need any more.
+//! Garbage collection of the objects in a protection group's archive folder.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,13 +8,13 @@ use crate::archive::{Archive, ObjectInfo};
 use crate::list::{self, DocumentError, List};
 use crate::name::{Group, ObjectName};
 
-/// How long a list stays, in seconds, once there is a newer one: who has read it goes on by it meanwhile.
+/// How long a run list is retained after a newer one is published, in seconds, so that its readers can keep using it.
 pub const LIST_STAYS_S: u64 = 3600;
 
-/// An upload that was begun so many seconds ago and is not finished was abandoned.
+/// The age in seconds after which an unfinished upload is considered abandoned.
 const UPLOAD_STAYS_S: u64 = 3600;
 
-/// The numbers of the lists that stay: the newest one, and each that was the newest within the last hour.
+/// Returns the numbers of the run lists to retain: the newest, and every list that was the newest within the last hour.
 #[must_use]
 pub fn lists_that_stay(folder: &[ObjectInfo], now: u64) -> Vec<u64> {
     let list = |object: &ObjectInfo| match ObjectName::parse(&object.name) {
@@ -29,12 +29,11 @@ pub fn lists_that_stay(folder: &[ObjectInfo], now: u64) -> Vec<u64> {
     numbers.map(|((number, _), _)| *number).collect()
 }
 
-/// The objects of a group's folder that may be deleted: lists that do not stay, and runs that those that do stay, given as
-/// `lists`, do not name.
+/// Returns the objects in a group's folder that may be deleted: expired lists, and runs that none of the retained `lists` names.
 ///
-/// Runs that no list names yet are left alone if they are for a later list than the newest one, or in `unfinished`: what
-/// `keeper` itself is making. Those of others cannot be named any more, for the newest list must be this keeper's own: it
-/// is not that of the keeper that began them. Otherwise nothing may be deleted.
+/// An unlisted run is spared if it is intended for a list after the newest one, or if it is in `unfinished`, the runs that
+/// `keeper` is still writing. Unlisted runs of other keepers can no longer be listed, because the newest list belongs to `keeper`.
+/// If it does not, nothing may be deleted.
 #[must_use]
 pub fn garbage(
     folder: &[ObjectInfo],
@@ -57,8 +56,8 @@ pub fn garbage(
     folder.iter().filter(goes).map(|object| object.name.clone()).collect()
 }
 
-/// Deletes what may go from a group's folder, and says how many objects. `now` is Unix time in seconds; `unfinished` are the
-/// names of runs that this keeper is writing or has not named in a list yet.
+/// Deletes the garbage in a group's folder, and returns the number of deleted objects. `now` is Unix time in seconds. `unfinished`
+/// names the runs that this keeper is writing or has not added to a list yet.
 pub async fn clean(
     archive: &dyn Archive,
     group: &Group,
@@ -66,7 +65,7 @@ pub async fn clean(
     unfinished: &BTreeSet<String>,
     now: u64,
 ) -> Result<usize, DocumentError> {
-    // One listing decides. Lists that are made later name runs that it has, or that it does not show.
+    // Decide from a single listing. Later lists name only runs that are retained here or that the listing does not show.
     let folder = archive.list(&group.folder()).await?.objects;
     let mut lists = BTreeMap::new();
     for number in lists_that_stay(&folder, now) {
@@ -123,7 +122,7 @@ mod tests {
         let unfinished = BTreeSet::from([run(5)]);
         let list_3 = ObjectName::List { number: 3 }.to_string();
         assert_eq!(garbage(&folder, &lists, NodeId(7), &unfinished), [run(3), run(4), list_3]);
-        // Not the keeper: its runs may still be named.
+        // A node that is not the keeper deletes nothing, because the keeper may still list its runs.
         assert!(garbage(&folder, &lists, NodeId(9), &unfinished).is_empty());
         assert!(garbage(&folder, &BTreeMap::new(), NodeId(7), &unfinished).is_empty());
     }

@@ -1,4 +1,4 @@
-//! Marks: points of a volume that stay readable however long ago they were, until their mark is taken away.
+//! Retention marks: objects that keep one LSN of a volume restorable, however old it is, until the mark is deleted.
 
 use bytes::Bytes;
 use sextant_redo::{ClusterId, Lsn, VolumeId};
@@ -6,22 +6,22 @@ use sextant_redo::{ClusterId, Lsn, VolumeId};
 use crate::archive::{Archive, ArchiveError};
 use crate::name::{ObjectName, volume_folder};
 
-/// Longest reason that is told, and most bytes that are read of one.
+/// The maximum length of a mark's reason that is reported, and (below) the maximum number of bytes read from a mark.
 const WHY_MAX: usize = 4096;
 const BYTES_MAX: u64 = 1024 * 1024;
 
-/// A point that is kept.
+/// An LSN that a retention mark keeps restorable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Kept {
-    /// The point.
+    /// The retained LSN.
     pub point: Lsn,
-    /// What for, in words.
+    /// The human-readable reason for retaining the LSN.
     pub why: String,
-    /// The mark's name in the archive.
+    /// The object name of the mark.
     pub object: String,
 }
 
-/// Keeps a point. `random` tells its mark from others of the same point.
+/// Creates a retention mark for `point`. `random` distinguishes it from other marks for the same LSN.
 pub async fn keep(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),
@@ -34,7 +34,7 @@ pub async fn keep(
     Ok(Kept { point, why: why.to_owned(), object })
 }
 
-/// The points that are kept, in order.
+/// Returns a volume's retention marks, sorted by LSN.
 pub async fn kept(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),
@@ -53,7 +53,7 @@ pub async fn kept(
     Ok(kept)
 }
 
-/// Lets a point go: it can be had as long as the volume's window reaches, as all others.
+/// Deletes a retention mark. The LSN then remains restorable only while it is within the volume's retention window.
 pub async fn release(archive: &dyn Archive, kept: &Kept) -> Result<(), ArchiveError> {
     archive.delete(&kept.object).await
 }

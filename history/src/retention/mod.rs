@@ -1,9 +1,10 @@
-//! What of a group's history is needed, and what may be deleted. Pure: [`clean`] alone asks the archive.
+//! Retention: decides which parts of a group's archive are needed and which may be deleted. The decision is pure; [`clean`]
+//! accesses the archive.
 //!
-//! A point needs the runs from the one in which the newest sweep began that was complete at the point, up to the point. Kept
-//! are the runs that the floor and all later points need, and those of single points below it: kept ones, those of branches
-//! that begin there, and marks. First a list without the other runs is made; what no list names any more goes later, when
-//! nobody can still read by an old list.
+//! Restoring an LSN needs the runs from the start of the newest sweep that was complete at that LSN, up to the LSN. Retention
+//! preserves the runs needed for the floor and every later LSN, and for individual older LSNs: named restore points, branch
+//! points, and retention marks. A list without the other runs is published first. Unlisted objects are deleted later, when no
+//! reader can still be using an old list.
 
 mod clean;
 mod keep;
@@ -19,17 +20,17 @@ use crate::archive::ObjectInfo;
 use crate::list::{List, RunInfo, Sweep};
 use crate::name::ObjectName;
 
-/// Points of a volume that must stay readable. Floor and points must be from one answer of the metadata service, which has
-/// raised the floor before anything below it goes.
+/// The LSNs of a volume that must remain restorable. `floor` and `points` must come from a single reply of the metadata service,
+/// which raises the floor before anything below it is deleted.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Needs {
-    /// This point and all later ones.
+    /// This LSN and all later ones must remain restorable.
     pub floor: Lsn,
-    /// Points below it: kept by name, beginnings of branches, marks.
+    /// Individual LSNs below the floor: named restore points, branch points, and retention marks.
     pub points: Vec<Lsn>,
 }
 
-/// The points that marks in a volume's folder ask for.
+/// Returns the LSNs that the retention marks in a volume's folder protect.
 #[must_use]
 pub fn marks(volume_folder: &[ObjectInfo]) -> Vec<Lsn> {
     let point = |object: &ObjectInfo| match ObjectName::parse(&object.name) {
@@ -39,7 +40,7 @@ pub fn marks(volume_folder: &[ObjectInfo]) -> Vec<Lsn> {
     volume_folder.iter().filter_map(point).collect()
 }
 
-/// The list without runs and sweeps that nobody needs.
+/// Returns a copy of `list` without the runs and sweeps that `needs` does not require.
 #[must_use]
 pub fn retain(list: &List, needs: &Needs) -> List {
     let floor = list.sweep_at(needs.floor);
@@ -70,7 +71,7 @@ mod tests {
         RunInfo { object, from, to, seconds: None, bytes: 1, folds: 0 }
     }
 
-    /// Runs of ten LSNs each, and sweeps over 0..=20, 40..=60 and 80..=90.
+    /// Returns a list with runs of ten LSNs each, and sweeps over 0..=20, 40..=60 and 80..=90.
     fn list() -> List {
         let mut list = List::empty(NodeId(1), Lsn::ZERO);
         (0..12).for_each(|at| list.push(run(at * 10, at * 10 + 10)));
@@ -89,7 +90,7 @@ mod tests {
         let from = |start: u64| (start..120).step_by(10).collect::<Vec<_>>();
         assert_eq!(kept(0, &[]), from(0));
         assert_eq!(kept(59, &[]), from(0));
-        // The sweep has come round, but one of its images is newer than the point.
+        // The sweep has finished, but one of its images is newer than the floor.
         assert_eq!(kept(63, &[]), from(0));
         assert_eq!(kept(64, &[]), from(40));
         assert_eq!(kept(90, &[]), from(80));
@@ -114,7 +115,7 @@ mod tests {
     #[test]
     fn images_alone_stay_with_the_run_that_they_were_folded_into() {
         let mut list = list();
-        // The sweep began with a run of images alone, at the end of the run before it.
+        // The sweep began with an image-only run at the end of the previous run.
         list.runs.insert(4, run(40, 40));
         let needs = Needs { floor: Lsn(64), points: Vec::new() };
         assert_eq!(retain(&list, &needs).runs[0], run(40, 40));

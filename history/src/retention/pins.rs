@@ -1,7 +1,7 @@
-//! Pins: the marks that keep the point at which a branch begins, and their release when the branch is dropped.
+//! Pins: the retention marks that protect a branch point in the origin's archive, and their release when the branch is dropped.
 //!
-//! A pin's name is derived from its branch, so releasing it twice does no harm. The history of a dropped branch can be restored until its
-//! window has passed, and needs the origin for that. So a released pin leaves a hold, which is a mark that expires.
+//! A pin's name is derived from its branch, so releasing it twice is harmless. A dropped branch can be restored until its
+//! retention window has passed, which needs the origin. Releasing a pin therefore leaves a hold, which is a mark that expires.
 
 use bytes::Bytes;
 use sextant_redo::{ClusterId, Origin, VolumeId};
@@ -10,14 +10,14 @@ use super::{Kept, keep, kept};
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
 use crate::name::{ObjectName, volume_folder};
 
-/// What the text of a pin begins with. The branch's name and a quote follow.
+/// The prefix of a pin's text. The branch's name and a closing quote follow.
 pub const PIN_TEXT: &str = "beginning of volume \"";
 
 fn tag((cluster, volume): (ClusterId, VolumeId)) -> u64 {
     cluster.0 as u64 ^ volume.0
 }
 
-/// Pins the origin of a branch.
+/// Pins the branch point in the origin's archive, so that it stays restorable.
 pub async fn pin(
     archive: &dyn Archive,
     origin: &Origin,
@@ -38,8 +38,8 @@ pub async fn pin(
     }
 }
 
-/// Replaces the pin of a dropped branch by a hold that ends at `until` (Unix time in seconds). Pins of older builds are found by the
-/// branch's `name`, if one is given. Returns whether there was a pin.
+/// Replaces the pin of a dropped branch with a hold that expires at `until` (Unix time in seconds). Pins from older builds are
+/// found by the branch's `name`, if given. Returns whether a pin existed.
 pub async fn unpin(
     archive: &dyn Archive,
     origin: &Origin,
@@ -62,7 +62,7 @@ pub async fn unpin(
     }
 }
 
-/// Deletes the holds among a volume's objects that have ended by `now` (Unix time in seconds).
+/// Deletes the holds in a volume's folder listing that have expired by `now` (Unix time in seconds).
 pub async fn expire_holds(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),

@@ -1,4 +1,4 @@
-//! Gathers what a run is made of, in the order in which a log has it, and writes the run.
+//! Collects the records and page images of a run in log order, then sorts and encodes them.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -11,10 +11,10 @@ use super::{
 };
 use crate::name::Group;
 
-/// Bytes of records from which a page that was created in a run gets an image there: one chunk.
+/// The size of records (one chunk) at which a page that was created in a run also gets an image in that run.
 const NEW_PAGE_BYTES: usize = 64 * 1024;
 
-/// The parts of a run to be.
+/// Collects the records, images and timestamps for a new run.
 #[derive(Debug)]
 pub struct RunBuilder {
     group: Group,
@@ -27,7 +27,7 @@ pub struct RunBuilder {
 }
 
 impl RunBuilder {
-    /// A run with the group's records above `from`, the archived point.
+    /// Starts a run for the group's records above `from`, the LSN up to which the group is archived.
     #[must_use]
     pub fn new(group: Group, from: Lsn) -> RunBuilder {
         let (entries, seconds) = (Vec::new(), Vec::new());
@@ -42,13 +42,13 @@ impl RunBuilder {
         }
     }
 
-    /// Adds a record, encoded as in its batch. The order of calls does not matter.
+    /// Adds a record, encoded as in its batch. Records may be added in any order.
     pub fn record(&mut self, page: PageId, lsn: Lsn, bytes: Bytes) {
         self.record_bytes += bytes.len();
         self.entries.push(Entry { page, lsn, kind: EntryKind::Record, bytes });
     }
 
-    /// Adds the records of a batch that lie above the run's begin, up to `to`, and are not void.
+    /// Adds the batch's records that are above the run's start, at or below `to`, and not in a truncation range.
     pub fn batch(&mut self, batch: &Batch, to: Lsn, void: &Truncations) {
         let epoch = batch.header().epoch;
         for at in batch.contents() {
@@ -59,14 +59,15 @@ impl RunBuilder {
         }
     }
 
-    /// Adds a page, whose checksum need not be up to date. It must have all of its records up to `complete`, and
-    /// `complete` must not be below the run's begin: older runs are deleted, and nobody would miss what it lacks.
+    /// Adds a page image, whose checksum need not be up to date. The image must include all of the page's records up to
+    /// `complete`. `complete` must not be below the run's start, because older runs get deleted and the missing records would go
+    /// unnoticed.
     pub fn image(&mut self, image: &Page, complete: Lsn) -> Result<(), WriteError> {
         let (page, lsn) = (page::id(&image.0), image.lsn());
         if complete < self.from {
             return Err(WriteError::OldImage { page, complete, from: self.from });
         }
-        // A page that was never written needs no image: nothing found is what it looks like.
+        // A page that was never written needs no image: readers treat a page with no entries as the zero page.
         if lsn > Lsn::ZERO {
             let mut image = image.clone();
             page::seal(&mut image.0);
@@ -77,14 +78,14 @@ impl RunBuilder {
         Ok(())
     }
 
-    /// Notes, in log order, that this CPL of group 0 was written in that second; 0 is an unknown one.
+    /// Records that this CPL of group 0 was written in `second` (0 if unknown). Must be called in log order.
     pub fn second(&mut self, second: u32, cpl: Lsn) {
         if second > 0 && self.seconds.last().is_none_or(|last| last.second != second) {
             self.seconds.push(SecondAt { second, cpl });
         }
     }
 
-    /// Notes, in log order, when a batch was sealed whose last record in this run is `last`.
+    /// Records the seal time of a batch whose last record in this run is `last`. Must be called in log order.
     pub fn sealed(&mut self, batch: &Batch, last: Lsn) {
         let Some(micros) = batch.sealed_at() else { return };
         let is_cpl = |at: &&RecordAt| {
@@ -97,8 +98,9 @@ impl RunBuilder {
         self.times.batches.push(SealTime { last, micros });
     }
 
-    /// The pages that have at least so many bytes of records: an image of each saves readers these. A page whose first record is in
-    /// this run is made of this run alone, so it counts only with [`NEW_PAGE_BYTES`]. Otherwise a load would be archived twice.
+    /// Returns the pages with at least `bytes` of records, for which an image would save readers from replaying them. A page
+    /// created in this run needs no other run, so it must also reach [`NEW_PAGE_BYTES`]; otherwise a bulk load would be archived
+    /// twice.
     #[must_use]
     pub fn busy_pages(&self, bytes: usize) -> Vec<PageId> {
         let mut pages = BTreeMap::<PageId, (usize, bool)>::new();
@@ -112,29 +114,29 @@ impl RunBuilder {
         pages.into_iter().filter(|(_, page)| is_busy(*page)).map(|(page, _)| page).collect()
     }
 
-    /// Where the run begins.
+    /// Returns the run's start LSN (exclusive).
     #[must_use]
     pub fn from(&self) -> Lsn {
         self.from
     }
 
-    /// Bytes of records so far.
+    /// Returns the total size of the records added so far.
     #[must_use]
     pub fn record_bytes(&self) -> usize {
         self.record_bytes
     }
 
-    /// Bytes of images so far.
+    /// Returns the total size of the images added so far.
     #[must_use]
     pub fn image_bytes(&self) -> usize {
         self.image_bytes
     }
 
-    /// The whole object, with all records up to `to` and images of these pages of the sweep. Takes the processor for a
-    /// second per 100 MB or so: not for a thread that serves others.
+    /// Encodes the run, which has all records up to `to` and the sweep's images of the pages in `sweep`. This takes about one
+    /// second of CPU time per 100 MB, so do not call it on a thread that serves requests.
     pub fn finish(mut self, to: Lsn, sweep: Range<PageId>) -> Result<(FinishedRun, Bytes), WriteError> {
         self.entries.sort_by_key(Entry::key);
-        // A page may change much and have its turn in the sweep, too.
+        // The same image may have been added twice: for a heavily modified page and for the sweep.
         self.entries.dedup_by(|next, entry| next.kind == EntryKind::Image && next.key() == entry.key());
         let id = RunId { group: self.group, from: self.from, to };
         let mut writer = RunWriter::fast(&RunHeader { id, sweep })?;

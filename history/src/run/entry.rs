@@ -1,53 +1,51 @@
-//! Entries of a run, and the chunks that they are packed into.
+//! The entries of a run, and the chunks that they are packed into.
 //!
-//! An entry: page less that of the entry before it in the chunk (the first one: less 0), LSN, both varints; kind, u8
-//! (0 record as in its batch, 1 sealed image under its page LSN); length, varint; bytes. A record stands before the image
-//! that it led to.
+//! An entry consists of: the page id minus that of the previous entry in the chunk (minus 0 for the first), varint; the LSN,
+//! varint; the kind, u8 (0 for a record as in its batch, 1 for a checksummed image at its page LSN); the length, varint; and the
+//! bytes. A record precedes the image that results from it.
 
 use bytes::Bytes;
 use sextant_redo::codec::{Reader, put_byte_string, put_varint};
 use sextant_redo::record::MAX_RECORD;
 use sextant_redo::{DecodeError, Lsn, PAGE_SIZE, Page, PageError, PageId, Record, page};
 
-/// Bytes of entries that a chunk takes, unless a single entry has more.
+/// The maximum uncompressed size of a chunk, unless a single entry is larger.
 pub(super) const CHUNK: usize = 64 * 1024;
-/// Most bytes of an entry in front of its own: two varints, its kind and its length.
+/// The maximum size of an entry's header: two varints, the kind and the length.
 const ENTRY_OVERHEAD: usize = 10 + 10 + 1 + 3;
-/// Most bytes of a record with its length.
+/// The maximum size of a record, including its length prefix.
 const RECORD_MAX: usize = MAX_RECORD + 3;
-/// Most bytes of a chunk: a single entry of the longest record.
+/// The maximum uncompressed size of any chunk: one entry with the longest possible record.
 pub(super) const CHUNK_MAX: usize = RECORD_MAX + ENTRY_OVERHEAD;
 
-/// What an entry is.
+/// Whether a run entry is a redo record or a page image.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum EntryKind {
-    /// A redo record, as it stands in its batch.
+    /// A redo record, encoded as in its batch.
     Record,
-    /// A sealed page.
+    /// A page image with its checksum set.
     Image,
 }
 
-/// A record or an image of a page.
+/// One entry of a run: a redo record or a page image.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// The page.
     pub page: PageId,
     /// The record's LSN, or the image's page LSN.
     pub lsn: Lsn,
-    /// Which of the two.
     pub kind: EntryKind,
-    /// The record or the image.
+    /// The encoded record or the page image.
     pub bytes: Bytes,
 }
 
 impl Entry {
-    /// By what entries are sorted.
+    /// Returns the key by which the entries of a run are sorted.
     #[must_use]
     pub fn key(&self) -> (PageId, Lsn, EntryKind) {
         (self.page, self.lsn, self.kind)
     }
 
-    /// The record, which must be of this entry's page.
+    /// Decodes the record, and checks that it belongs to this entry's page.
     pub fn record(&self) -> Result<Record<'_>, DecodeError> {
         let record = Record::decode_alone(&self.bytes, self.lsn)?;
         if record.page != self.page {
@@ -56,7 +54,7 @@ impl Entry {
         Ok(record)
     }
 
-    /// The image, its checksum, page and LSN checked.
+    /// Returns the page image after verifying its checksum, page id and LSN.
     pub fn image(&self) -> Result<Page, PageError> {
         let Ok(bytes) = <&[u8; PAGE_SIZE]>::try_from(&self.bytes[..]) else {
             return Err(PageError::Checksum { stored: 0, computed: 0 });
@@ -68,12 +66,12 @@ impl Entry {
         Ok(Page::copy_of(bytes))
     }
 
-    /// Bytes that the entry takes in a chunk at most.
+    /// Returns an upper bound on the entry's encoded size in a chunk.
     pub(super) fn len_max(&self) -> usize {
         ENTRY_OVERHEAD + self.bytes.len()
     }
 
-    /// Appends the entry to a chunk whose last entry is of page `before`.
+    /// Appends the entry to a chunk whose previous entry belongs to page `before`.
     pub(super) fn put(&self, before: PageId, chunk: &mut Vec<u8>) {
         put_varint(chunk, self.page.0 - before.0);
         put_varint(chunk, self.lsn.0);
@@ -82,7 +80,7 @@ impl Entry {
     }
 }
 
-/// The entries of a chunk, which share its memory.
+/// Decodes the entries of an uncompressed chunk. They share the chunk's memory.
 pub(super) fn entries(chunk: &Bytes) -> Result<Vec<Entry>, DecodeError> {
     let (mut reader, mut page, mut entries) = (Reader::new(chunk), 0u64, Vec::<Entry>::new());
     while !reader.is_empty() {
@@ -126,7 +124,7 @@ mod tests {
             before = entry.page;
         }
         assert_eq!(entries(&Bytes::from(chunk.clone())).as_deref(), Ok(&written[..]));
-        // The second entry again: twice the same.
+        // A duplicate entry must be rejected.
         written[2].put(before, &mut chunk);
         assert!(entries(&Bytes::from(chunk)).is_err());
     }

@@ -1,51 +1,49 @@
-//! What can be wrong with a run that is read, and with entries that are to be written.
+//! Errors from reading and writing runs.
 
 use sextant_redo::{DecodeError, Lsn, PageError, PageId};
 
 use super::RunId;
 
-/// A run that cannot be read, by its name.
+/// An invalid run: its object name and the fault found in it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{object} {fault}")]
 pub struct RunError {
-    /// The object.
     pub object: String,
-    /// What is wrong with it.
     pub fault: RunFault,
 }
 
-/// What is wrong with a run's bytes.
+/// The reason why a run's bytes are invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RunFault {
-    /// Something else, or a run without its end.
-    #[error("is no whole run of a history: at byte {at} stands {found:02x?}")]
+    /// The magic is missing: the object is not a run, or is truncated.
+    #[error("is not a complete archive run: at byte {at}, found {found:02x?} instead of the magic")]
     Magic {
-        /// Where the magic should be.
+        /// The offset at which the magic was expected.
         at: u64,
-        /// What is there.
+        /// The bytes found instead.
         found: [u8; 4],
     },
-    /// Written by a later build.
+    /// The run was written by a newer build, in an unknown format version.
     #[error("has format {version}, which this build does not know: read it with a later one")]
     Version {
-        /// As found.
+        /// The format version in the run's header.
         version: u32,
     },
-    /// A whole run, but not the one that was asked for.
+    /// The object is a valid run, but not the requested one.
     #[error("is another run: it has {found} where {wanted} was expected")]
     Another {
-        /// What it says that it is.
+        /// The identity in the run's header.
         found: Box<RunId>,
-        /// What it should be.
+        /// The expected identity.
         wanted: Box<RunId>,
     },
-    /// Bytes are not as they were written.
+    /// The run is corrupt.
     #[error("is damaged at byte {at}: {what}")]
     Damaged {
-        /// Offset in the object.
+        /// The byte offset in the object.
         at: u64,
-        /// What does not fit.
+        /// A description of the corruption.
         what: &'static str,
     },
 }
@@ -60,86 +58,74 @@ impl RunFault {
     }
 }
 
-/// Why a run is not written: what was given cannot be a whole part of the history.
+/// The reason why the given entries cannot be written as a valid run.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum WriteError {
-    /// Entries must come by page and LSN, each once.
+    /// An entry is a duplicate, or is out of order by page and LSN.
     #[error("entry {lsn:?} of {page:?} comes after a later one, or twice")]
     Order {
-        /// Its page.
         page: PageId,
-        /// Its LSN.
         lsn: Lsn,
     },
-    /// A record that belongs to another run.
+    /// A record lies outside the run's LSN range.
     #[error("record {lsn:?} of {page:?} is not in ({from:?}, {to:?}]")]
     Outside {
-        /// Its page.
         page: PageId,
-        /// Its LSN.
         lsn: Lsn,
-        /// The run's.
+        /// The run's start LSN (exclusive).
         from: Lsn,
-        /// The run's.
+        /// The run's end LSN (inclusive).
         to: Lsn,
     },
-    /// A record of the page is missing in the run, or an image lacks records from before it.
+    /// A record of the page is missing from the run, or an image lacks records from before the run.
     #[error(
         "{page:?} is at {at:?} where its entry {lsn:?} needs {needs:?}: log is missing, or an image is too old"
     )]
     Hole {
-        /// The page.
         page: PageId,
-        /// The entry that does not follow.
+        /// The LSN of the entry whose predecessor is missing.
         lsn: Lsn,
-        /// The last LSN of the page that the run has, or may rely on.
+        /// The page's last LSN that the run contains or may rely on.
         at: Lsn,
-        /// The one that it should have.
+        /// The page LSN that the entry requires.
         needs: Lsn,
     },
-    /// The image was not complete up to where the run begins.
+    /// An image is not known to be complete up to the run's start.
     #[error("the image of {page:?} has all records up to {complete:?} only, but the run begins at {from:?}")]
     OldImage {
-        /// The page.
         page: PageId,
-        /// Up to where it is known to have all of the page's records.
+        /// The LSN up to which the image is known to include all of the page's records.
         complete: Lsn,
-        /// The run's.
+        /// The run's start LSN.
         from: Lsn,
     },
-    /// Not a record.
+    /// A record entry cannot be decoded.
     #[error("record {lsn:?} of {page:?}: {source}")]
     Record {
-        /// Its page.
         page: PageId,
-        /// Its LSN.
         lsn: Lsn,
-        /// What is wrong.
         source: DecodeError,
     },
-    /// Not a sealed page.
+    /// An image entry is not a valid checksummed page.
     #[error("image {lsn:?} of {page:?}: {source}")]
     Image {
-        /// Its page.
         page: PageId,
-        /// Its LSN.
         lsn: Lsn,
-        /// What is wrong.
         source: PageError,
     },
-    /// More chunks or pages than a reader accepts.
+    /// The run's index tables would be larger than a reader accepts.
     #[error("the run's tables would have {bytes} bytes, over the limit of {limit}: make it smaller")]
     TooLarge {
-        /// So many.
+        /// The size of the tables.
         bytes: u64,
-        /// At most.
+        /// The maximum size of the tables.
         limit: u64,
     },
-    /// The compressor failed, for want of memory.
+    /// The compressor failed, for lack of memory.
     #[error("compressing a part of the run failed: {why}")]
     Compression {
-        /// As it says.
+        /// The compressor's error message.
         why: String,
     },
 }

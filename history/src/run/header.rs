@@ -1,4 +1,4 @@
-//! The first bytes of a run: what it is of, which records it has, and which part of the sweep.
+//! The header of a run: its protection group, its LSN range, and the pages of the sweep that it covers.
 
 use std::fmt;
 use std::ops::Range;
@@ -9,19 +9,19 @@ use sextant_redo::{ClusterId, DecodeError, Lsn, PageId, PgId, SegmentId, VolumeI
 use super::{RUN_MAGIC, RUN_VERSION, RunFault};
 use crate::name::Group;
 
-/// Bytes of the header.
+/// The size of a run's header in bytes.
 pub const RUN_HEADER: usize = 72;
 const CRC_AT: usize = 36;
 const CRC_END: usize = 40;
 
-/// What a run is of, and which records it has. A reader knows it from the list.
+/// The identity of a run: its protection group and LSN range. A reader takes it from the run list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RunId {
-    /// Whose records.
+    /// The protection group whose records the run holds.
     pub group: Group,
-    /// All above this LSN...
+    /// The exclusive lower bound of the run's LSN range.
     pub from: Lsn,
-    /// ...up to this one. Equal where the run has images alone.
+    /// The inclusive upper bound of the run's LSN range. Equal to `from` if the run has only images.
     pub to: Lsn,
 }
 
@@ -31,18 +31,16 @@ impl fmt::Display for RunId {
     }
 }
 
-/// The header.
+/// The decoded header of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RunHeader {
-    /// What the run is of.
     pub id: RunId,
-    /// The pages of which the sweep put images into it, as far as they had any; empty where it had no part in it. A
-    /// folded run has those of its newest part.
+    /// The range of pages whose images the sweep put into this run (pages never written have none); empty if the run is not part
+    /// of a sweep. A merged run has the range of its newest input that has one.
     pub sweep: Range<PageId>,
 }
 
 impl RunHeader {
-    /// The header's bytes.
     #[must_use]
     pub fn encode(&self) -> [u8; RUN_HEADER] {
         let RunId { group, from, to } = self.id;
@@ -62,7 +60,7 @@ impl RunHeader {
         out
     }
 
-    /// Reads the header at the start of `bytes`.
+    /// Decodes the header at the start of `bytes`.
     pub fn decode(bytes: &[u8]) -> Result<RunHeader, RunFault> {
         let bytes: &[u8; RUN_HEADER] =
             bytes.first_chunk().ok_or(RunFault::damaged(bytes.len() as u64, "it ends inside its header"))?;
@@ -96,7 +94,7 @@ fn checksum(header: &[u8; RUN_HEADER]) -> u32 {
 }
 
 impl RunId {
-    /// CRC32C of what the header says of this, with which the checksum of the run's end begins.
+    /// Returns the CRC32C of this identity as encoded in the header. It seeds the checksum in the run's trailer.
     pub(super) fn checksum(&self) -> u32 {
         let header = RunHeader { id: *self, sweep: PageId(0)..PageId(0) }.encode();
         crc32c::crc32c_append(crc32c::crc32c(&header[8..CRC_AT]), &header[CRC_END..CRC_END + 16])

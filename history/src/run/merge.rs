@@ -1,4 +1,5 @@
-//! The entries of several runs in order, as a machine that asks for the bytes that it needs. It may run on any thread.
+//! A k-way merge of the entries of several runs. It is a state machine that requests the bytes it needs instead of doing I/O, so
+//! it can run on any thread.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -9,39 +10,39 @@ use sextant_redo::{Lsn, PageId};
 
 use super::{Entry, EntryKind, RUN_HEADER, Run, RunError, RunHeader, SecondAt};
 
-/// Packed bytes that are read of a run at once, unless a chunk has more.
+/// The number of compressed bytes read from a run per request, unless a single chunk is larger.
 const SPAN: u64 = 256 * 1024;
 
-/// What a merge has or needs.
+/// The result of one [`Merge::pull`]: an entry, a read request, or the end.
 #[derive(Debug)]
 pub enum Next {
-    /// The next entry by page, LSN and kind. An image that several runs have comes once.
+    /// The next entry in order of page, LSN and kind. An image that several runs contain is returned once.
     Entry(Entry),
-    /// Read these bytes and [`Merge::give`] them.
+    /// Read this byte range and pass it to [`Merge::give`].
     Read(Wanted),
-    /// That was all.
+    /// All entries have been returned.
     End,
 }
 
-/// Bytes that a merge needs.
+/// A byte range of a run that a merge needs to have read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wanted {
-    /// Of which run.
+    /// The index of the run among the merge's inputs.
     pub run: usize,
-    /// Its object.
+    /// The run's object name.
     pub object: String,
-    /// Where.
+    /// The byte range within the object.
     pub range: Range<u64>,
 }
 
-/// Runs being merged. Each takes about half a MiB of memory.
+/// A sorted merge of several runs. Each run uses about half a MiB of memory.
 pub struct Merge {
     parts: Vec<Part>,
-    /// Runs without an entry in `heads` that may have more.
+    /// The runs that have no entry in `heads` and may need more bytes.
     hungry: Vec<usize>,
-    /// The next entry of each run, the lowest first.
+    /// A min-heap with the key of each run's next entry.
     heads: BinaryHeap<Reverse<(PageId, Lsn, EntryKind, usize)>>,
-    /// The entries that `heads` stands for.
+    /// The entries for the keys in `heads`, indexed by run.
     waiting: Vec<Option<Entry>>,
     last: Option<(PageId, Lsn, EntryKind)>,
 }
@@ -53,7 +54,6 @@ impl std::fmt::Debug for Merge {
 }
 
 impl Merge {
-    /// Begins to merge these runs.
     #[must_use]
     pub fn new(runs: Vec<Run>) -> Merge {
         Merge {
@@ -65,7 +65,7 @@ impl Merge {
         }
     }
 
-    /// The next entry, or what is needed for it.
+    /// Returns the next entry, or the read that is needed to produce it.
     pub fn pull(&mut self) -> Result<Next, RunError> {
         loop {
             while let Some(at) = self.hungry.pop() {
@@ -76,7 +76,7 @@ impl Merge {
             let Some(Reverse((page, lsn, kind, at))) = self.heads.pop() else { return Ok(Next::End) };
             let entry = self.waiting[at].take();
             self.advance(at)?;
-            // Several sweeps may have met a page that did not change.
+            // Several sweeps may have archived the same image of an unchanged page.
             let again = kind == EntryKind::Image && self.last == Some((page, lsn, kind));
             if let Some(entry) = entry.filter(|_| !again) {
                 self.last = Some(entry.key());
@@ -85,14 +85,14 @@ impl Merge {
         }
     }
 
-    /// Takes the bytes that were asked for of a run. The first ones have its header.
+    /// Supplies the bytes requested for a run. Returns the run's header on the first call for that run.
     pub fn give(&mut self, run: usize, bytes: &Bytes) -> Result<Option<RunHeader>, RunError> {
         let header = self.parts[run].take(bytes)?;
         self.advance(run)?;
         Ok(header)
     }
 
-    /// The seconds of all runs, each where the log came to it.
+    /// Returns the concatenated time tables of all runs, retaining only the first entry where a second repeats.
     #[must_use]
     pub fn seconds(&self) -> Vec<SecondAt> {
         let mut seconds: Vec<_> = self.parts.iter().flat_map(|part| part.run.seconds()).copied().collect();
@@ -100,7 +100,7 @@ impl Merge {
         seconds
     }
 
-    /// Puts the next entry of a run in line, or notes that the run needs bytes.
+    /// Pushes a run's next entry onto the heap, or marks the run as needing more bytes.
     fn advance(&mut self, at: usize) -> Result<(), RunError> {
         match self.parts[at].next_entry()? {
             Some(entry) => {
@@ -114,14 +114,14 @@ impl Merge {
     }
 }
 
-/// One of the runs that are merged.
+/// The read state of one input run.
 struct Part {
     run: Run,
-    /// The header was asked for.
+    /// Whether the header has been requested.
     begun: bool,
-    /// Chunks that were asked for last; behind them it goes on.
+    /// The chunks requested last. The next read starts after them.
     asked: Range<usize>,
-    /// Of these, the ones that are not unpacked yet, and their bytes.
+    /// The requested chunks that are not decompressed yet, and their bytes.
     packed: (Range<usize>, Bytes),
     entries: std::vec::IntoIter<Entry>,
 }
@@ -132,7 +132,7 @@ impl Part {
         Part { run, begun: false, asked: 0..0, packed: (0..0, Bytes::new()), entries }
     }
 
-    /// What must be read next: the header with the first chunks, then only chunks; `None` at the run's end.
+    /// Returns the next range to read, or `None` at the end of the run. The first range includes the header.
     fn ask(&mut self) -> Option<(String, Range<u64>)> {
         let (start, chunks) = (self.asked.end, self.run.chunks());
         if start == chunks && self.begun {
@@ -152,7 +152,7 @@ impl Part {
         Some((self.run.object().to_owned(), place))
     }
 
-    /// Takes what was asked for.
+    /// Accepts the requested bytes, and returns the header if they include it.
     fn take(&mut self, bytes: &Bytes) -> Result<Option<RunHeader>, RunError> {
         let (mut header, mut skip) = (None, 0);
         if self.asked.start == 0 {
@@ -164,7 +164,7 @@ impl Part {
         Ok(header)
     }
 
-    /// The next entry of the bytes that are here.
+    /// Returns the next entry from the buffered bytes, or `None` if they are used up.
     fn next_entry(&mut self) -> Result<Option<Entry>, RunError> {
         loop {
             if let Some(entry) = self.entries.next() {

@@ -1,5 +1,5 @@
-//! A run: an immutable object with all records of a protection group above one LSN and up to another, sorted by page,
-//! and images of some of its pages.
+//! Runs: immutable archive objects that hold all records of a protection group in an LSN range, sorted by page, and images of some
+//! of its pages.
 //!
 //! ```text
 //! 0..4    magic "SXH1"
@@ -8,20 +8,20 @@
 //! 24..32  volume, u64
 //! 32..36  protection group, u32
 //! 36..40  CRC32C of bytes 0..36 and 40..72, u32
-//! 40..56  from, to: u64; equal where it has images alone
-//! 56..72  the sweep's pages: the first one, the first one behind them: u64
-//! 72..    chunks: up to 64 KiB of entries each, or a single longer one, compressed by itself (zstd)
+//! 40..56  from, to: u64; equal if the run has only images
+//! 56..72  the sweep's page range: start, exclusive end: u64
+//! 72..    chunks: up to 64 KiB of entries each, or a single longer entry, compressed separately (zstd)
 //! then    chunk table, page table, time table (see `tables`)
 //! last 44 offset u64 and count u32 of each table; CRC32C u32 of the header's bytes 8..36 and 40..56, of the tables
 //!         and of these 36 bytes; magic "SXH1"
 //! ```
 //!
-//! What must hold: a run has **every** record of its group in (from, to]; an image has every record of its page up to
-//! `from`, and may have later ones. So a page needs no run below the one that its image is in. [`RunWriter`] refuses
-//! entries that break this where the page's own chain of records shows it.
+//! Invariants: a run has **every** record of its group in (from, to]; an image includes every record of its page up to `from`, and
+//! may include later ones. A page therefore needs no run older than the one that holds its image. [`RunWriter`] rejects entries
+//! that violate this, as far as the page's own record chain reveals it.
 //!
-//! The last checksum also covers what the run is of, which its reader knows from the list: the right run is told from
-//! any other without a read of its first bytes.
+//! The trailer's checksum also covers the run's identity, which the reader knows from the run list. A reader can thus verify that
+//! it has the right run without reading the header.
 
 mod builder;
 mod entry;
@@ -43,12 +43,12 @@ pub use tables::SecondAt;
 pub use times::{MICROS, SealTime, SealTimes};
 pub use writer::{FinishedRun, RunWriter};
 
-/// First and last bytes of every run.
+/// The magic at the start and the end of every run.
 pub const RUN_MAGIC: [u8; 4] = *b"SXH1";
-/// The version of the format that this build writes, and the only one that it reads.
+/// The run format version that this build writes, and the only one that it reads.
 pub const RUN_VERSION: u32 = 1;
 
-/// Bytes of a run that has neither records nor images.
+/// The size in bytes of a run that has neither records nor images.
 pub(crate) const EMPTY_RUN: u64 = (RUN_HEADER + tables::TRAILER) as u64;
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Reads a run: its tables once, from its last bytes, then the chunks that a page needs.
+//! Reads a run: the index tables at its end once, and then the chunks that a page needs.
 
 use std::ops::Range;
 
@@ -10,22 +10,23 @@ use super::tables::{self, ChunkAt, TRAILER, Tables};
 use super::{Entry, RUN_HEADER, RunError, RunFault, RunHeader, RunId, SecondAt};
 use crate::archive::{Archive, ArchiveError};
 
-/// Bytes that the first read takes from the end: all tables of all but folded runs.
+/// The number of bytes that the first read fetches from the end of a run. This covers the tables of any run that was not merged.
 const END: u64 = 64 * 1024;
 
-/// Why nothing could be read of a run.
+/// An error while reading a run.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
-    /// The archive does not give it.
+    /// The archive operation failed.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    /// What it gives is wrong.
+    /// The run's contents are invalid.
     #[error(transparent)]
     Run(#[from] RunError),
 }
 
 impl ReadError {
-    /// True when the object is missing or is not what was written. False when the archive did not answer, or another build wrote it.
+    /// Whether the object is missing or corrupt. False if the archive was unreachable, or if the run has an unknown format
+    /// version.
     #[must_use]
     pub fn is_damage(&self) -> bool {
         use ArchiveError::{Damaged, Missing, Short};
@@ -36,7 +37,7 @@ impl ReadError {
     }
 }
 
-/// An open run.
+/// An open run, with its index tables in memory.
 #[derive(Debug, Clone)]
 pub struct Run {
     object: String,
@@ -45,7 +46,7 @@ pub struct Run {
 }
 
 impl Run {
-    /// Opens a run that the list gives as this one and as `size` bytes long.
+    /// Opens a run. `id` and `size` come from the run list.
     pub async fn open(archive: &dyn Archive, object: &str, id: RunId, size: u64) -> Result<Run, ReadError> {
         let fault = |fault: RunFault| fault.of(object);
         if size < (RUN_HEADER + TRAILER) as u64 {
@@ -70,7 +71,8 @@ impl Run {
         }
     }
 
-    /// Whether a run whose last bytes do not fit is a whole one, but another.
+    /// Reads the header of a run whose trailer failed validation, to report a more precise fault, such as the object being a
+    /// different run.
     async fn another(archive: &dyn Archive, object: &str, wanted: &RunId) -> Option<RunFault> {
         let header = archive.read(object, 0..RUN_HEADER as u64).await.ok()?;
         match RunHeader::decode(&header) {
@@ -82,37 +84,37 @@ impl Run {
         }
     }
 
-    /// What the run has.
+    /// Returns the run's protection group and LSN range.
     #[must_use]
     pub fn id(&self) -> &RunId {
         &self.id
     }
 
-    /// The seconds of its log, in log order.
+    /// Returns the run's per-second time table, in log order.
     #[must_use]
     pub fn seconds(&self) -> &[SecondAt] {
         &self.tables.times
     }
 
-    /// True when it has records or images of this page.
+    /// Whether the run has records or images of this page.
     #[must_use]
     pub fn has(&self, page: PageId) -> bool {
         self.tables.has(page)
     }
 
-    /// Bytes of memory that it takes, about.
+    /// Returns the approximate memory use in bytes.
     #[must_use]
     pub fn memory(&self) -> u64 {
         self.tables.len() + self.object.len() as u64
     }
 
-    /// How many chunks it has.
+    /// Returns the number of chunks.
     #[must_use]
     pub fn chunks(&self) -> usize {
         self.tables.chunks.len()
     }
 
-    /// The chunks that have the entries of `page` up to `point`.
+    /// Returns the range of chunks that hold the entries of `page` up to `point`.
     #[must_use]
     pub fn chunks_of(&self, page: PageId, point: Lsn) -> Range<usize> {
         if !self.has(page) {
@@ -120,11 +122,11 @@ impl Run {
         }
         let chunks = &self.tables.chunks;
         let end = chunks.partition_point(|chunk| (chunk.page, chunk.lsn) <= (page, point));
-        // What begins with an earlier page may go on with this one.
+        // A chunk that starts with an earlier page may continue with this page.
         chunks.partition_point(|chunk| chunk.page < page).saturating_sub(1).min(end)..end
     }
 
-    /// The chunks that begin in the same stretch of `bytes` bytes of the object as this one.
+    /// Returns the chunks that start in the same aligned `bytes`-sized section of the object as `chunk`.
     #[must_use]
     pub fn span_of(&self, chunk: usize, bytes: u64) -> Range<usize> {
         let chunks = &self.tables.chunks;
@@ -133,7 +135,7 @@ impl Run {
             ..chunks.partition_point(|chunk| chunk.offset / bytes <= span)
     }
 
-    /// The bytes of these chunks in the object.
+    /// Returns the byte range of these chunks in the object.
     #[must_use]
     pub fn place_of(&self, chunks: Range<usize>) -> Range<u64> {
         let chunks = self.tables.chunks.get(chunks).unwrap_or(&[]);
@@ -141,7 +143,7 @@ impl Run {
         chunks.first().map_or(0, |first| first.offset)..end
     }
 
-    /// The entries of these chunks, in order, from the bytes that lie at their place.
+    /// Decodes the entries of these chunks, in order. `bytes` is the object's byte range that holds the chunks.
     pub fn decode(&self, chunks: Range<usize>, bytes: &Bytes) -> Result<Vec<Entry>, RunError> {
         let place = self.place_of(chunks.clone());
         let (mut entries, mut offset) = (Vec::new(), 0);
@@ -155,7 +157,7 @@ impl Run {
         Ok(entries)
     }
 
-    /// Reads the entries of these chunks.
+    /// Reads and decodes the entries of these chunks.
     pub async fn entries(
         &self,
         archive: &dyn Archive,
@@ -168,7 +170,7 @@ impl Run {
         Ok(self.decode(chunks, &archive.read(&self.object, place).await?)?)
     }
 
-    /// Reads these chunks and compares their checksums, without unpacking them.
+    /// Reads these chunks and verifies their checksums, without decompressing them.
     pub async fn check(&self, archive: &dyn Archive, chunks: Range<usize>) -> Result<(), ReadError> {
         let place = self.place_of(chunks.clone());
         let start = if chunks.start == 0 { 0 } else { place.start };
@@ -186,14 +188,14 @@ impl Run {
         Ok(())
     }
 
-    /// The object's name.
+    /// Returns the run's object name.
     #[must_use]
     pub fn object(&self) -> &str {
         &self.object
     }
 }
 
-/// The entries of one chunk.
+/// Verifies, decompresses and decodes one chunk.
 fn unpack(chunk: &ChunkAt, packed: &[u8]) -> Result<Vec<Entry>, &'static str> {
     if crc32c::crc32c(packed) != chunk.crc {
         return Err("a chunk's checksum does not match its bytes");

@@ -1,13 +1,13 @@
-//! The tables at the end of a run, which say where what is.
+//! The index tables at the end of a run.
 //!
-//! | table | an entry of it |
+//! | table | entry layout |
 //! | --- | --- |
 //! | chunks | first page u64, first LSN u64, offset u64, bytes u32, CRC32C of these bytes u32 |
-//! | pages | for 680 pages: their number u32 (page id / 680); 85 bytes: which have records; 85 bytes: which have images |
-//! | times | of group 0, in log order: second u32, first CPL in it u64 |
+//! | pages | per 680 pages: block number u32 (page id / 680); 85-byte bitmap of pages with records; 85-byte bitmap of pages with images |
+//! | times | group 0 only, in log order: second u32, first CPL in that second u64 |
 //!
-//! The tables lie between the last chunk and the last 44 bytes without a gap, and so do the chunks between header and
-//! tables. All of it is checked before memory is taken for it.
+//! The header, chunks, tables and 44-byte trailer follow one another without gaps. All offsets and counts are validated before
+//! memory is allocated for them.
 
 use sextant_redo::codec::Reader;
 use sextant_redo::{DecodeError, Lsn, PageId};
@@ -15,18 +15,18 @@ use sextant_redo::{DecodeError, Lsn, PageId};
 use super::entry::{CHUNK_MAX, EntryKind};
 use super::{RUN_HEADER, RUN_MAGIC, RunFault, RunId};
 
-/// Bytes behind the tables.
+/// The size in bytes of the trailer that follows the tables.
 pub(super) const TRAILER: usize = 44;
-/// Bytes of all tables that a reader accepts: a run of 1 GiB has about 2 MiB.
+/// The maximum total size of the tables that a reader accepts. A 1 GiB run has about 2 MiB of tables.
 pub(super) const TABLES_MAX: u64 = 64 * 1024 * 1024;
 const CHUNK_ENTRY: usize = 32;
 const PAGE_ENTRY: usize = 174;
 const TIME_ENTRY: usize = 12;
-/// Pages in an entry of the page table.
+/// The number of pages that one page table entry covers.
 const BLOCK: u64 = 680;
 const BLOCK_BYTES: usize = 85;
 
-/// Where a chunk is, and with what it begins.
+/// A chunk table entry: the chunk's first page and LSN, its location, and its checksum.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct ChunkAt {
     pub(super) page: PageId,
@@ -39,20 +39,19 @@ pub(super) struct ChunkAt {
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct PageBlock {
     number: u32,
-    /// By [`EntryKind`]: which pages have such entries.
+    /// One bitmap per [`EntryKind`], marking the pages that have entries of that kind.
     pages: [[u8; BLOCK_BYTES]; 2],
 }
 
-/// A second (Unix time, by the writer's clock) and the first consistency point in it.
+/// A time table entry: a second (Unix time, by the writer's clock) and the first consistency point written in it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SecondAt {
-    /// The second.
     pub second: u32,
-    /// The first CPL that was written in it.
+    /// The first CPL written in that second.
     pub cpl: Lsn,
 }
 
-/// The tables of a run.
+/// The chunk, page and time tables of a run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Tables {
     pub(super) chunks: Vec<ChunkAt>,
@@ -61,7 +60,8 @@ pub(super) struct Tables {
 }
 
 impl Tables {
-    /// Remembers that the run has such an entry of a page, which is not before the last one; false if no table can.
+    /// Records that the run has an entry of this kind for `page`. Pages must be marked in ascending order. Returns false if the
+    /// page id is too large for the table.
     pub(super) fn mark(&mut self, page: PageId, kind: EntryKind) -> bool {
         let Ok(number) = u32::try_from(page.0 / BLOCK) else { return false };
         if self.pages.last().is_none_or(|last| last.number != number) {
@@ -74,7 +74,7 @@ impl Tables {
         true
     }
 
-    /// True when the run has entries of this page.
+    /// Whether the run has entries for this page.
     pub(super) fn has(&self, page: PageId) -> bool {
         let block = self.pages.binary_search_by_key(&(page.0 / BLOCK), |block| u64::from(block.number));
         block.is_ok_and(|at| {
@@ -83,13 +83,13 @@ impl Tables {
         })
     }
 
-    /// Bytes of the tables as they are stored.
+    /// Returns the encoded size of the tables in bytes.
     pub(super) fn len(&self) -> u64 {
         let (chunks, pages) = (self.chunks.len() * CHUNK_ENTRY, self.pages.len() * PAGE_ENTRY);
         (chunks + pages + self.times.len() * TIME_ENTRY) as u64
     }
 
-    /// The end of the run: tables and trailer, for a run whose chunks end at `offset`.
+    /// Encodes the tables and the trailer of a run whose chunks end at `offset`.
     pub(super) fn encode(&self, id: &RunId, offset: u64) -> Vec<u8> {
         let mut out = Vec::with_capacity(self.len() as usize + TRAILER);
         let mut ends = [0; 2];
@@ -121,7 +121,7 @@ impl Tables {
         out
     }
 
-    /// Reads `end`, the end of the run from the offset that [`tables_at`] gave.
+    /// Decodes the tables from `end`, the run's bytes from the offset that [`tables_at`] returned.
     pub(super) fn decode(id: &RunId, end: &[u8], size: u64) -> Result<Tables, RunFault> {
         let offset = size - end.len() as u64;
         let malformed = |_: DecodeError| RunFault::damaged(offset, "its tables are malformed");
@@ -153,7 +153,7 @@ impl Tables {
         Ok(tables)
     }
 
-    /// Chunks follow one another, in order, up to the tables.
+    /// Checks that the chunks are sorted and contiguous from the header up to the tables.
     fn check(&self, tables_at: u64) -> Result<(), RunFault> {
         let (mut offset, mut before) = (RUN_HEADER as u64, (PageId(0), Lsn::ZERO));
         for chunk in &self.chunks {
@@ -177,11 +177,11 @@ fn read<T>(
     count: usize,
     mut one: impl FnMut(&mut Reader<'_>) -> Result<T, DecodeError>,
 ) -> Result<Vec<T>, DecodeError> {
-    // `tables_at` has bounded the sum of all tables by the bytes that were read.
+    // `count` is safe to allocate: `tables_at` has checked that all tables fit in the bytes that were read.
     (0..count).map(|_| one(reader)).collect()
 }
 
-/// How many entries each table has.
+/// Returns the number of entries in each table, from the trailer.
 fn counts(trailer: &[u8]) -> Result<[usize; 3], DecodeError> {
     let mut reader = Reader::new(trailer);
     let mut counts = [0; 3];
@@ -192,7 +192,7 @@ fn counts(trailer: &[u8]) -> Result<[usize; 3], DecodeError> {
     Ok(counts)
 }
 
-/// Where the tables of a run of `size` bytes begin, by its last bytes.
+/// Validates the trailer of a run of `size` bytes, and returns the offset at which its tables begin.
 pub(super) fn tables_at(end: &[u8], size: u64) -> Result<u64, RunFault> {
     let short = || RunFault::damaged(size, "it is shorter than any run");
     let trailer = &end[end.len().checked_sub(TRAILER).ok_or_else(short)?..];

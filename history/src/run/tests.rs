@@ -8,7 +8,7 @@ use crate::testing::{Random, Volume, block_on, group};
 
 const OBJECT: &str = "run";
 
-/// A run of all that the volume has logged, with an image of every other page.
+/// Builds a run from the volume's whole log, with an image of every other page.
 fn write(volume: &Volume, from: Lsn) -> (FinishedRun, Bytes) {
     let mut builder = RunBuilder::new(group(), from);
     let last = volume.last(Lsn::MAX);
@@ -31,7 +31,7 @@ fn written(seed: u64, steps: u64) -> Volume {
     volume
 }
 
-/// All entries of a run, by its own tables.
+/// Opens a run and reads all of its entries.
 async fn read(archive: &dyn Archive, run: &FinishedRun) -> Result<Vec<Entry>, ReadError> {
     let run = Run::open(archive, OBJECT, run.id, run.bytes).await?;
     run.entries(archive, 0..run.chunks()).await
@@ -78,7 +78,7 @@ fn damage_is_found_wherever_it_is() {
         for at in (0..bytes.len()).filter(|at| at % 37 == 0 || at + 100 > bytes.len()) {
             archive.spoil(OBJECT, |bytes| bytes[at] ^= 1);
             match read(&archive, &finished).await {
-                // Nobody needs the header of a run that is known by its end.
+                // Damage in the header may go unnoticed, because a run is identified by its trailer.
                 Ok(entries) => assert!(at < RUN_HEADER && entries == whole, "byte {at}"),
                 Err(error) => assert!(error.to_string().contains(OBJECT), "{error}"),
             }
@@ -133,14 +133,14 @@ fn what_cannot_be_a_whole_run_is_not_written() {
     for missing in 0..3 {
         assert!(matches!(finish(without(missing), lsns[3]), Err(WriteError::Hole { .. })), "{missing}");
     }
-    // An image of record 1 where record 1 is missing, and one that was not known to be new enough.
+    // Reject an image that includes record 1 while record 1 is missing, and an image that is not known to be recent enough.
     let mut builder = RunBuilder::new(group(), lsns[0]);
     builder.image(&volume.page(page, lsns[1]), lsns[1]).expect("new enough");
     assert!(matches!(finish(builder, lsns[3]), Err(WriteError::Hole { .. })));
     let mut builder = RunBuilder::new(group(), lsns[1]);
     let old = builder.image(&volume.page(page, lsns[0]), lsns[0]);
     assert!(matches!(old, Err(WriteError::OldImage { .. })), "{old:?}");
-    // Twice the same record.
+    // Reject a duplicate record.
     let mut builder = without(9);
     builder.batch(&volume.batches[0], lsns[3], &Truncations::default());
     assert!(matches!(finish(builder, lsns[3]), Err(WriteError::Order { .. })));
@@ -151,7 +151,7 @@ fn pages_with_many_records_are_known() {
     let (mut volume, mut random) = (Volume::new(), Random(9));
     volume.fill(&mut random, [3, 8].into_iter());
     let mut builder = RunBuilder::new(group(), volume.last(Lsn::MAX));
-    // Pages 5 and 9 are created in this run: only the one with more than a chunk of records counts.
+    // Pages 5 and 9 are created in this run, so only the page with more than a chunk of records qualifies.
     volume.fill(&mut random, [3, 8, 3, 5, 5, 5].into_iter().chain([9; 9]));
     volume.batches.iter().for_each(|batch| builder.batch(batch, Lsn::MAX, &Truncations::default()));
     assert_eq!(builder.busy_pages(8_000), [PageId(3), PageId(8), PageId(9)]);
@@ -179,7 +179,7 @@ fn void_records_are_left_out() {
 }
 
 proptest! {
-    /// Bytes with valid checksums are no less foreign: nothing panics, and no memory is taken for what they claim.
+    /// Arbitrary bytes with valid checksums must cause neither a panic nor an allocation of the size that they claim.
     #[test]
     fn any_bytes_are_refused_or_read_without_panic(
         body in proptest::collection::vec(any::<u8>(), 0..300),

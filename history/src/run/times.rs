@@ -1,14 +1,15 @@
-//! The seal times of a run: when the writer sealed each of its batches. A point in time is found with them.
+//! The seal times of a run: the time at which the writer sealed each batch. Point-in-time recovery uses them to map a time to an
+//! LSN.
 //!
-//! They follow the run in the same object. A list gives the length of the run without them, so builds that do not know them never
-//! read them.
+//! They follow the run in the same object. The size in the run list excludes them, so builds that do not know them never read
+//! them.
 //!
 //! ```text
 //! 0..4    magic "SXT1"
 //! 4..8    bytes that follow the header, u32
-//! 8..12   CRC32C of what the run is of and of these bytes, u32
-//! 12..    varints: the LSN above which batches are covered; then for each batch, the distance of its last LSN and of its time
-//!         (zigzag) from those of the batch before
+//! 8..12   CRC32C of the run's identity and of these bytes, u32
+//! 12..    varints: the LSN above which batches are covered; then for each batch, the deltas of its last LSN and of its time
+//!         (zigzag) from those of the previous batch
 //! ```
 
 use sextant_redo::codec::{Reader, put_varint};
@@ -21,37 +22,39 @@ use crate::archive::{Archive, ArchiveError};
 pub const MICROS: u64 = 1_000_000;
 const MAGIC: [u8; 4] = *b"SXT1";
 const HEADER: u64 = 12;
-/// The first byte of the padding that follows the last byte of an encrypted object.
+/// The first byte of the padding that follows the plaintext of an encrypted object.
 const PADDING: u8 = 0x80;
-/// The most bytes that are read: about 50 million batches.
+/// The maximum size of the seal times that are read: about 50 million batches.
 const BYTES_MAX: u64 = 256 << 20;
 
-/// When a batch was sealed.
+/// The time at which the writer sealed one batch of log records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SealTime {
-    /// The batch's last consistency point that is not void. If it has none, the last one that was durable when it was sealed.
+    /// The batch's last consistency point that was not truncated. If it has none, the last one that was durable when the batch was
+    /// sealed.
     pub last: Lsn,
     /// Unix time in microseconds, by the writer's clock.
     pub micros: u64,
 }
 
-/// The seal times of one run.
+/// The seal times of all batches in one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SealTimes {
-    /// Batches above this LSN are covered. Log up to it was archived by a build that kept whole seconds of group 0 only.
+    /// The seal times cover the batches above this LSN. Earlier log was archived by a build that stored only whole seconds, for
+    /// group 0.
     pub from: Lsn,
-    /// In log order.
+    /// The seal time of each batch, in log order.
     pub batches: Vec<SealTime>,
 }
 
 impl SealTimes {
-    /// No batch above `from` yet.
+    /// Creates an empty set of seal times that covers the log above `from`.
     #[must_use]
     pub fn above(from: Lsn) -> SealTimes {
         SealTimes { from, batches: Vec::new() }
     }
 
-    /// The earliest and the latest second.
+    /// Returns the earliest and the latest seal time, in whole seconds.
     pub(super) fn seconds(&self) -> impl Iterator<Item = u32> {
         let all =
             || self.batches.iter().map(|batch| u32::try_from(batch.micros / MICROS).unwrap_or(u32::MAX));
@@ -85,7 +88,7 @@ impl SealTimes {
         Ok(times)
     }
 
-    /// Reads those of a run whose list gives it `size` bytes. If the run has none, they cover nothing of it.
+    /// Reads the seal times of a run whose size in the run list is `size`. If the run has none, the result covers none of its log.
     pub async fn read(archive: &dyn Archive, object: &str, id: RunId, size: u64) -> Result<Self, ReadError> {
         let header = match archive.read(object, size..size + HEADER).await {
             Ok(header) if header.first() != Some(&PADDING) => header,

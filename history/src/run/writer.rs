@@ -1,4 +1,4 @@
-//! Writes a run from sorted entries, piece by piece: a folded run of 1 GiB is never in memory as a whole.
+//! Writes a run from sorted entries incrementally, so that a merged run of 1 GiB is never held in memory at once.
 
 use bytes::Bytes;
 use sextant_redo::{Lsn, PageId};
@@ -9,38 +9,38 @@ use super::{Entry, EntryKind, RUN_HEADER, RunHeader, RunId, SealTimes, SecondAt,
 use crate::list::RunInfo;
 use crate::name::ObjectName;
 
-/// As zstd itself chooses: runs are written once and kept for weeks.
+/// zstd's default compression level, because runs are written once and retained for weeks.
 const LEVEL: i32 = zstd::DEFAULT_COMPRESSION_LEVEL;
 
-/// For the first writing of log, which has to keep up with a load. It is compressed again when runs are folded.
+/// The compression level for newly archived log, which must keep up with a bulk load. The data is recompressed when runs are
+/// merged.
 const FAST_LEVEL: i32 = 1;
 
-/// A run being written.
+/// An incremental encoder for one run.
 pub struct RunWriter {
     id: RunId,
     tables: Tables,
-    /// Bytes of the object that were not taken yet.
+    /// Encoded bytes that the caller has not taken yet.
     out: Vec<u8>,
-    /// Bytes of the object that were.
+    /// The number of encoded bytes that the caller has already taken.
     taken: u64,
     chunk: Vec<u8>,
     last: Option<(PageId, Lsn, EntryKind)>,
     compressor: zstd::bulk::Compressor<'static>,
 }
 
-/// What a finished run is, for the list.
+/// The metadata of a finished run, from which its run list entry is built.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FinishedRun {
-    /// What it is of.
     pub id: RunId,
-    /// Bytes of the object, without its seal times.
+    /// The object's size, excluding its seal times.
     pub bytes: u64,
-    /// The first and the last of its seconds, by their number.
+    /// The earliest and the latest second in the run, as Unix time.
     pub seconds: Option<[u32; 2]>,
 }
 
 impl FinishedRun {
-    /// Its line in a list, under the name that it was given.
+    /// Returns the run's list entry. `number` and `random` are the parts of its object name.
     #[must_use]
     pub fn info(&self, number: u64, random: u64) -> RunInfo {
         let RunId { from, to, .. } = self.id;
@@ -56,12 +56,12 @@ impl std::fmt::Debug for RunWriter {
 }
 
 impl RunWriter {
-    /// A run that begins with this header.
+    /// Starts a run with this header, at the default compression level.
     pub fn new(header: &RunHeader) -> Result<RunWriter, WriteError> {
         RunWriter::at_level(header, LEVEL)
     }
 
-    /// The same with less compression, in less time.
+    /// Like [`RunWriter::new`], but with faster and weaker compression.
     pub fn fast(header: &RunHeader) -> Result<RunWriter, WriteError> {
         RunWriter::at_level(header, FAST_LEVEL)
     }
@@ -73,7 +73,7 @@ impl RunWriter {
         Ok(RunWriter { id: header.id, tables, out, taken: 0, chunk, last: None, compressor })
     }
 
-    /// Adds the next entry by page, LSN and kind.
+    /// Adds an entry. Entries must be sorted by page, LSN and kind.
     pub fn push(&mut self, entry: &Entry) -> Result<(), WriteError> {
         self.check(entry)?;
         if !self.chunk.is_empty() && self.chunk.len() + entry.len_max() > CHUNK {
@@ -93,7 +93,7 @@ impl RunWriter {
         Ok(())
     }
 
-    /// What a reader relies on: order, whole entries, and that each page's records and images follow one another.
+    /// Checks what readers rely on: entries are sorted and well-formed, and each page's records and images form an unbroken chain.
     fn check(&self, entry: &Entry) -> Result<(), WriteError> {
         let (page, lsn, RunId { from, to, .. }) = (entry.page, entry.lsn, self.id);
         if self.last.is_some_and(|last| last >= entry.key()) {
@@ -115,7 +115,8 @@ impl RunWriter {
             }
             EntryKind::Image => {
                 entry.image().map_err(|source| WriteError::Image { page, lsn, source })?;
-                // An image from inside the run is what one of its records led to; one from before it is the only one.
+                // An image with an LSN inside the run must follow the record with that LSN. An image from before the run must be
+                // the only such image.
                 match before {
                     Some(before) if before != lsn && lsn <= to => hole(before, lsn),
                     None if lsn > from && lsn <= to => hole(from, lsn),
@@ -136,13 +137,13 @@ impl RunWriter {
         Ok(())
     }
 
-    /// Bytes that [`RunWriter::take`] can give.
+    /// Returns the number of bytes that [`RunWriter::take`] can return now.
     #[must_use]
     pub fn ready(&self) -> usize {
         self.out.len()
     }
 
-    /// The next `bytes` of the object, or all that are ready.
+    /// Removes and returns up to `bytes` of the encoded object.
     pub fn take(&mut self, bytes: usize) -> Bytes {
         let rest = self.out.split_off(bytes.min(self.out.len()));
         let taken = std::mem::replace(&mut self.out, rest);
@@ -150,7 +151,8 @@ impl RunWriter {
         Bytes::from(taken)
     }
 
-    /// Ends the run with the seconds of its log, in log order: what [`RunWriter::take`] then gives is its rest.
+    /// Finishes the run with its per-second time table, which must be in log order. [`RunWriter::take`] then returns the remaining
+    /// bytes.
     pub fn finish(&mut self, seconds: Vec<SecondAt>) -> Result<FinishedRun, WriteError> {
         if !self.chunk.is_empty() {
             self.end_chunk()?;
@@ -167,7 +169,7 @@ impl RunWriter {
         Ok(FinishedRun { id: self.id, bytes: self.taken + self.out.len() as u64, seconds })
     }
 
-    /// Adds the seal times after the finished run, if there are any.
+    /// Appends the seal times, if there are any, after the finished run.
     pub fn add_times(&mut self, finished: FinishedRun, times: &SealTimes) -> FinishedRun {
         if !times.batches.is_empty() {
             self.out.extend_from_slice(&times.encode(&self.id));

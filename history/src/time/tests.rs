@@ -1,4 +1,4 @@
-//! Times in a volume of two groups, of which group 0 is seldom written.
+//! Tests the mapping of times to LSNs in a volume with two groups, where group 0 is rarely written.
 
 use sextant_redo::patch::Patch;
 use sextant_redo::{
@@ -22,7 +22,7 @@ fn group_of(pg: u32) -> Group {
     Group { segment: SegmentId { pg: PgId(pg), ..group().segment }, ..group() }
 }
 
-/// Archives each commit in a run of its own. The first `untimed` runs are as older builds wrote them.
+/// Archives each commit in a separate run. The first `untimed` runs have no seal times, as in older builds.
 async fn archived(archive: &MemoryArchive, untimed: usize) -> [List; 2] {
     let mut lists = [0, 1].map(|_| List::empty(NodeId(1), Lsn::ZERO));
     for (n, (pg, micros)) in COMMITS.into_iter().enumerate() {
@@ -132,7 +132,7 @@ fn a_group_whose_list_is_lost_is_not_taken_for_empty() {
             VolumeHistory::open(&archive, (group().cluster, group().segment.volume)).await.expect("opens");
         assert!(lost.check(Lsn(600)).is_err_and(|error| error.to_string().contains("list-")));
         assert!(lost.page(PageId(65), Lsn(600)).await.is_err());
-        // The keeper writes the list again.
+        // The archiving node publishes the lost list again.
         assert_eq!(publish(&archive, &group_of(1), 2, whole.groups()[1].list()).await, Ok(true));
         lost.refresh([PgId(1)]).await.expect("read");
         assert_eq!((lost.check(Lsn(600)), lost.archived(PgId(1))), (Ok(()), Lsn(500)));

@@ -1,4 +1,4 @@
-//! The audit trail: what a process has noticed, and for whom an operator's program speaks.
+//! Client calls for the audit trail: appending and reading records, and attributing changes to an operator.
 
 use sextant_redo::Feature;
 
@@ -7,19 +7,19 @@ use crate::api::{Reply, Request};
 use crate::{AuditRecord, MetaError, Result};
 
 impl MetaClient {
-    /// The same client for `operator`, whom the audit trail names with what is changed.
+    /// Sets the operator name that the audit trail records for this client's changes.
     #[must_use]
     pub fn operated_by(self, operator: &str) -> MetaClient {
         MetaClient { operator: Some(operator.into()), ..self }
     }
 
-    /// Puts records into the audit trail. [`MetaError::NotKnownYet`] until the group has begun one.
+    /// Appends records to the audit trail. Fails with [`MetaError::NotKnownYet`] until the group has started an audit trail.
     pub async fn note(&self, records: Vec<AuditRecord>) -> Result<()> {
         self.done(&Request::Audited { records }).await
     }
 
-    /// The audit trail, the oldest first, as far as the group remembers. [`MetaError::NotKnownYet`] from a leader whose build keeps
-    /// none.
+    /// Returns the retained audit trail, oldest record first. Fails with [`MetaError::NotKnownYet`] if the leader's build has no
+    /// audit trail.
     pub async fn audit(&self) -> Result<Vec<AuditRecord>> {
         match self.call(&Request::AuditTrail).await? {
             Reply::AuditTrail(records) => Ok(records),
@@ -27,7 +27,7 @@ impl MetaClient {
         }
     }
 
-    /// Asks for what an operator wants, in its name where that can be said.
+    /// Sends an administrative request, attributed to the operator if one is set and the leader supports the audit trail.
     pub(super) async fn verb(&self, request: Request) -> Result<Reply> {
         let Some(operator) = &self.operator else { return self.call(&request).await };
         let signed = Request::By { who: operator.to_string(), request: Box::new(request.clone()) };

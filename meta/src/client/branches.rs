@@ -1,4 +1,4 @@
-//! Branches: volumes that begin as another one was, and the step by which one takes another's name.
+//! Client calls for branches (volumes that start as a copy of another volume) and for swapping volume names.
 
 use sextant_redo::{Geometry, Segments, VolumeEpoch, VolumeId};
 
@@ -7,9 +7,10 @@ use crate::api::{Reply, Request};
 use crate::{Origin, Result, VolumeInfo};
 
 impl MetaClient {
-    /// Makes a volume that begins as its origin was. The same call again (same name, same origin) gives the same volume; a name that is
-    /// taken otherwise is refused. [`crate::MetaError::NotKnownYet`] while an older build is part of the cluster: its engines would take
-    /// the volume for an empty one. An encrypted one lies on storage nodes that encrypt, from its beginning on.
+    /// Creates a volume that starts as a copy of `origin`. Repeating the call with the same name and origin returns the same
+    /// volume; any other use of a taken name is rejected. An encrypted branch is placed on encrypting storage nodes from the
+    /// start. Fails with [`crate::MetaError::NotKnownYet`] while the cluster contains an older build, whose engines would treat
+    /// the branch as empty.
     pub async fn create_branch(
         &self,
         name: &str,
@@ -20,18 +21,18 @@ impl MetaClient {
         volume_in(self.verb(request).await?).map(|volume| self.named(volume))
     }
 
-    /// The writer under `epoch` has every page itself: the origin is needed for the volume's history alone
-    /// ([`sextant_redo::Copying::Done`]). [`crate::MetaError::Fenced`] when the epoch is over.
+    /// Records that the branch's writer has copied every page, so that the origin is needed only for the branch's archive
+    /// ([`sextant_redo::Copying::Done`]). Fails with [`crate::MetaError::Fenced`] if `epoch` has been superseded.
     pub async fn forget_origin(&self, volume: VolumeId, epoch: VolumeEpoch) -> Result<VolumeInfo> {
         self.volume_reply(&Request::ForgetOrigin { volume, epoch }).await
     }
 
-    /// Two volumes exchange their names in one step, if both epochs are still the newest ([`crate::MetaError::Fenced`] otherwise). Both
-    /// lose their writer, which is fenced: both get one new epoch above both.
+    /// Atomically swaps the names of two volumes. Fails with [`crate::MetaError::Fenced`] unless both epochs are current. Both
+    /// writers are fenced: the volumes get the same new epoch, higher than either old one.
     ///
-    /// The next writer of each waits until the lease of the last one is over, unless it was given back before. Engines that want a volume
-    /// because of its name do not get the other one ([`MetaClient::acquire_writer`]). Who follows a volume's log by its name has to look at
-    /// its id.
+    /// The next writer of each volume waits for the previous lease to expire, unless it was released. An engine that looked a
+    /// volume up by name is not granted it after the swap ([`MetaClient::acquire_writer`]). A process that follows a volume's log
+    /// by name must check the volume's ID.
     pub async fn exchange_names(&self, a: (VolumeId, VolumeEpoch), b: (VolumeId, VolumeEpoch)) -> Result<()> {
         match self.verb(Request::ExchangeNames { a, b }).await? {
             Reply::Done => Ok(()),

@@ -1,4 +1,4 @@
-//! How a writer adds protection groups, by requests whose cost does not depend on the size of the volume.
+//! Client calls with which a writer adds protection groups, at a cost that is independent of the volume's size.
 
 use sextant_redo::{MembershipEpoch, NodeId, PgId, VolumeEpoch, VolumeId};
 

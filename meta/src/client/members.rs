@@ -1,4 +1,4 @@
-//! Members of the metadata group that come and go.
+//! Client calls for changing the membership of the metadata group.
 
 use std::net::SocketAddr;
 
@@ -7,9 +7,10 @@ use crate::api::{Reply, Request};
 use crate::{MemberChange, MembersPlan, Result};
 
 impl MetaClient {
-    /// Has a member join or leave the metadata group, or tells what that would mean. The leader does it step by step, whoever leads:
-    /// [`MetaClient::cluster`] shows how far it is. [`crate::MetaError::Refused`] while another change is under way, where the group
-    /// would stand still, and where the new member does not answer; [`crate::MetaError::NotKnownYet`] while a member runs an older build.
+    /// Adds or removes a metadata member, or with `dry_run` only reports the effect. The change proceeds in steps, across leader
+    /// changes; [`MetaClient::cluster`] shows its progress. Fails with [`crate::MetaError::Refused`] if another change is in
+    /// progress, if the group would lose its quorum, or if the new member does not respond, and with
+    /// [`crate::MetaError::NotKnownYet`] while a member runs an older build.
     pub async fn change_members(&self, change: MemberChange, dry_run: bool) -> Result<MembersPlan> {
         let request = Request::ChangeMembers { change, dry_run };
         let answer = match dry_run {
@@ -22,7 +23,7 @@ impl MetaClient {
         }
     }
 
-    /// Says that a member is reached at another address.
+    /// Reports that a metadata member has a new address.
     pub(crate) async fn member_moved(&self, id: u64, uuid: &str, addr: SocketAddr) -> Result<()> {
         self.done(&Request::MemberMoved { id, uuid: uuid.to_owned(), addr }).await
     }

@@ -1,7 +1,7 @@
-//! Connections to the members, which of them led last, and what their builds know.
+//! The client's connection pool, which also tracks the last known leader and each member's feature level.
 //!
-//! What a member's build cannot read is not sent to it: where a request needs a [`Feature`], the connection is asked for its
-//! level first, by a question that every build answers.
+//! A member is never sent a request that its build cannot parse. If a request needs a [`Feature`], the connection first learns the
+//! member's level with a request that every build answers.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -20,26 +20,27 @@ use tokio::time::Instant;
 use crate::api::{KIND_REPLY, KIND_REPLY_PART, KIND_REQUEST, Reply, Request};
 use crate::{MetaError, Result};
 
-/// Longest wait for a TCP connection.
+/// The timeout for establishing a TCP connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-/// Longest answer taken, in bytes.
+/// The maximum size of a reply, in bytes.
 const ANSWER_MAX: usize = 256 << 20;
-/// Idle connections kept.
+/// The maximum number of idle connections.
 const IDLE_MAX: usize = 8;
-/// For so long: the members serve many processes, most of which ask seldom.
+/// How long an idle connection is retained. It is short because the members serve many processes, most of which rarely send
+/// requests.
 const IDLE_FOR: Duration = Duration::from_secs(10);
 
-/// An attempt that is not answered is given up after this long, together with its connection.
+/// How long an unanswered attempt is awaited before it is abandoned and its connection closed.
 const OVERDUE_FOR: Duration = Duration::from_secs(3);
 
 type Exchange = BoxFuture<'static, Result<Result<Reply>, String>>;
 
-/// The attempts of one call that were not answered in time, by member, and when they began. Dropping it closes their connections.
+/// The timed-out attempts of one call, by member, with their start times. Dropping this value closes their connections.
 #[derive(Default)]
 pub(super) struct Overdue(BTreeMap<SocketAddr, (Instant, Exchange)>);
 
 impl Overdue {
-    /// Lets the attempts end in the background, so that their connections return to the pool.
+    /// Lets the attempts finish in the background, so that their connections return to the pool.
     pub(super) fn finish_later(self) {
         for (began, exchange) in self.0.into_values() {
             tokio::spawn(tokio::time::timeout_at(began + OVERDUE_FOR, exchange));
@@ -47,45 +48,45 @@ impl Overdue {
     }
 }
 
-/// One attempt at one member.
+/// The outcome of sending a request once to one member.
 #[expect(clippy::large_enum_variant, reason = "it lives for a moment, on the stack")]
 pub(super) enum Attempt {
-    /// It answered; the connection is good.
+    /// The member replied, and the connection is still usable.
     Answered(Result<Reply>),
-    /// It did not, and what was asked may or may not have happened.
+    /// The member did not reply; the request may or may not have taken effect.
     Failed(String),
 }
 
 #[derive(Debug)]
 pub(super) struct Pool {
-    /// As given.
+    /// The configured member addresses.
     addrs: Vec<SocketAddr>,
-    /// The cluster's level as it was told last.
+    /// The highest cluster feature level seen in a reply.
     pub(super) cluster_level: AtomicU16,
-    /// Storage nodes that were registered through this client.
+    /// The storage nodes that were registered through this client.
     pub(super) registered: Mutex<BTreeMap<NodeId, Registered>>,
-    /// Volumes that were found by their names, with these.
+    /// The name under which each volume was looked up.
     names: Mutex<BTreeMap<VolumeId, String>>,
-    /// When a storage node of this process told last how full its disk is.
+    /// When a storage node in this process last reported its disk usage.
     room_told: Mutex<Option<Instant>>,
     state: Mutex<State>,
 }
 
-/// A storage node that this process is.
+/// A storage node that this process has registered.
 #[derive(Debug)]
 pub(super) struct Registered {
     pub(super) addr: SocketAddr,
-    /// Where another process was said to be that wants the node's place, so that it is logged once.
+    /// The last reported address of another process that claims to be this node, stored so that the warning is logged only once.
     pub(super) rival: Option<SocketAddr>,
 }
 
 #[derive(Debug, Default)]
 struct State {
-    /// The member to ask: told by another, or the last that answered.
+    /// The presumed leader: either a hint from another member, or the last member that answered.
     leader: Option<SocketAddr>,
-    /// Where to look next when there is none.
+    /// The round-robin index of the member to try when no leader is known.
     next: usize,
-    /// Where the members said last that they are: those that were given may all have gone.
+    /// The member addresses last reported by the group, in case all configured members have left.
     members: Vec<SocketAddr>,
     idle: Vec<Connection>,
 }
@@ -96,14 +97,14 @@ struct Connection {
     reader: FrameReader<ReadHalf>,
     writer: WriteHalf,
     requests: u32,
-    /// When it was used last.
+    /// When the connection was last used.
     used: Instant,
-    /// What the member's build knows, once it has said anything.
+    /// The member's feature level, known after its first reply.
     level: Option<Level>,
 }
 
 impl State {
-    /// Keeps a connection that was just used, and closes those that were not for long.
+    /// Returns a connection to the idle list, and closes connections that have been idle too long.
     fn keep(&mut self, connection: Connection) {
         self.idle.retain(|idle| idle.used.elapsed() < IDLE_FOR);
         if self.idle.len() >= IDLE_MAX {
@@ -137,7 +138,7 @@ impl Pool {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The member to ask next.
+    /// Returns the address of the member to try next.
     pub(super) fn target(&self) -> Result<SocketAddr> {
         let mut state = self.state();
         if let Some(leader) = state.leader {
@@ -153,8 +154,8 @@ impl Pool {
         Ok(self.addrs.get(at).copied().unwrap_or_else(|| known[at - self.addrs.len()]))
     }
 
-    /// `asked` does not lead; `leader` does, if known. A hint is not replaced by what a member said that was asked
-    /// before the hint came.
+    /// Records that `asked` is not the leader, and that `leader` is, if known. A reply without a hint does not erase a newer hint
+    /// about another member.
     pub(super) fn follow(&self, asked: SocketAddr, leader: Option<SocketAddr>) {
         let mut state = self.state();
         if leader.is_some() || state.leader == Some(asked) {
@@ -162,15 +163,15 @@ impl Pool {
         }
     }
 
-    /// A pool that knows the same members and shares no connection with this one.
+    /// Returns a pool with the same members and leader that shares no connections with this one.
     pub(super) fn detached(&self) -> Pool {
         let (pool, ours) = (Pool::new(self.addrs.clone()), self.state());
         *pool.state() = State { leader: ours.leader, members: ours.members.clone(), ..State::default() };
         pool
     }
 
-    /// Sends `request` to `addr` and waits for its answer until `limit`. If `overdue` has an earlier attempt of the same call at that
-    /// member, this goes on waiting for that one. An attempt that is not answered in time is left there.
+    /// Sends `request` to `addr` and waits for the reply until `limit`. If `overdue` holds an earlier attempt of the same call at
+    /// that member, waits for that attempt instead. An attempt that times out is stored in `overdue`.
     pub(super) async fn attempt(
         self: &Arc<Self>,
         addr: SocketAddr,
@@ -216,7 +217,7 @@ impl Pool {
             None => Connection::open(addr).await?,
         };
         match self.exchange_on(connection, message).await {
-            // A pooled connection may have died while idle: one fresh try, requests are idempotent.
+            // A pooled connection may have died while idle. Requests are idempotent, so retry once on a new connection.
             Err(_) if was_pooled => {
                 let fresh = Connection::open(addr).await?;
                 self.exchange_on(fresh, message).await
@@ -244,11 +245,11 @@ impl Pool {
         Ok(answer)
     }
 
-    /// What the member's build knows. It also says where the members are.
+    /// Returns the member's feature level, sending a `Hello` if it is unknown. The reply also updates the member addresses.
     async fn level_of(&self, connection: &mut Connection) -> Result<Level, String> {
         if connection.level.is_none() {
             let hello = encode(&Request::Hello { from: 0 }).map_err(|error| error.to_string())?;
-            // Whatever it answers, its frames tell.
+            // Any reply reveals the feature level, because every frame carries it.
             if let Ok(Reply::Hello(hello)) = connection.exchange(&hello.payload).await?
                 && !hello.members.is_empty()
             {
@@ -265,12 +266,12 @@ impl Pool {
     }
 }
 
-/// A request as it is sent.
+/// An encoded request.
 struct Message {
     payload: Vec<u8>,
-    /// What a member must know to read it.
+    /// The feature that a member must support to parse `payload`.
     needs: Option<Feature>,
-    /// What is sent to one that does not.
+    /// The fallback payload for a member that lacks the feature.
     plain: Option<Vec<u8>>,
 }
 
@@ -310,14 +311,14 @@ impl Connection {
         loop {
             let reply = self.reader.expect_next().await.map_err(|error| error.to_string())?;
             if reply.request != request {
-                return Err(format!("an answer to request {} where {request} was asked", reply.request));
+                return Err(format!("received a reply to request {}, expected {request}", reply.request));
             }
             self.level = Some(reply.level);
             answer.extend_from_slice(&reply.payload);
             match reply.kind {
                 KIND_REPLY => break,
                 KIND_REPLY_PART if answer.len() <= ANSWER_MAX => {}
-                kind => return Err(format!("a frame of kind {kind} that is no answer, or too long")),
+                kind => return Err(format!("unexpected frame of kind {kind}, or the reply is too long")),
             }
         }
         match serde_json::from_slice::<Result<Reply>>(&answer).map_err(|error| error.to_string())? {
@@ -335,7 +336,7 @@ mod tests {
     async fn a_slow_member_is_asked_once_on_one_connection() {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let client = crate::MetaClient::new(vec![listener.local_addr().expect("bound")]);
-        // It accepts one connection, and numbers its answers.
+        // The fake member accepts one connection and numbers its replies.
         tokio::spawn(async move {
             let (read, mut write) = listener.accept().await.expect("accepted").0.into_split();
             let mut reader = FrameReader::new(read);

@@ -1,4 +1,4 @@
-//! How an engine becomes the writer, and how it hands the volume over.
+//! Client calls with which an engine becomes a volume's writer and hands the volume over.
 
 use std::time::Duration;
 
@@ -8,13 +8,13 @@ use super::{MetaClient, unexpected};
 use crate::api::{Reply, Request};
 use crate::{Attended, Candidate, Engines, Result, Switchover, WriterInfo};
 
-/// A leader answers who attends after half of this at the latest.
+/// The attempt timeout for long polls. The leader answers them within half of this time.
 const ATTENDED: Duration = Duration::from_secs(1);
 
 impl MetaClient {
-    /// Attends as one of those that want to write a volume. Returns when there is something to say, after half a second at the
-    /// latest: to be called again and again. [`crate::MetaError::NotKnownYet`] from a leader of an older build: then
-    /// [`MetaClient::acquire_writer`] is the way, whose other errors this one has, too.
+    /// Long-polls as a candidate to become a volume's writer. Returns when there is news, or after at most half a second, so call
+    /// it in a loop. Fails with [`crate::MetaError::NotKnownYet`] if the leader runs an older build; use
+    /// [`MetaClient::acquire_writer`] then. The other errors are the same as for that method.
     pub async fn attend(&self, candidate: &Candidate) -> Result<Attended> {
         let client = self.with_attempts_of(ATTENDED);
         match client.call(&Request::Attend(candidate.clone())).await? {
@@ -26,8 +26,9 @@ impl MetaClient {
         }
     }
 
-    /// The engines of a volume. Returns at once when the newest epoch is above `known`, after half a second at the latest: to be called
-    /// again and again. [`crate::MetaError::NotKnownYet`] from a leader of an older build: [`MetaClient::cluster`] tells the same.
+    /// Long-polls for a volume's engines. Returns as soon as the volume epoch is above `known`, or after at most half a second, so
+    /// call it in a loop. Fails with [`crate::MetaError::NotKnownYet`] if the leader runs an older build; [`MetaClient::cluster`]
+    /// has the same information.
     pub async fn engines(&self, volume: &str, known: Option<VolumeEpoch>) -> Result<Engines> {
         let client = self.with_attempts_of(ATTENDED);
         match client.call(&Request::Engines { volume: volume.to_owned(), known }).await? {
@@ -51,8 +52,9 @@ impl MetaClient {
         }
     }
 
-    /// Gives the lease back to `successor`, which is granted the volume at once if it attends; others only if it does not take it
-    /// up. [`crate::MetaError::Fenced`] when the epoch is over.
+    /// Releases the lease in favor of `successor`, which is granted the volume immediately if it is a waiting candidate. Other
+    /// engines get the volume only if `successor` does not take it. Fails with [`crate::MetaError::Fenced`] if the epoch has been
+    /// superseded.
     pub async fn hand_over(
         &self,
         volume: VolumeId,
@@ -64,16 +66,16 @@ impl MetaClient {
         self.done(&Request::Release { volume, instance: instance.to_owned(), epoch, successor }).await
     }
 
-    /// Says that an engine has given its volume back to rest until a client comes to it: whoever looks for the writer goes there.
-    /// [`crate::MetaError::Fenced`] when another one has the volume by now, [`crate::MetaError::NotKnownYet`] while a metadata member
-    /// runs an older build.
+    /// Records that an engine has released its volume and paused until a client connects, so that lookups of the writer still lead
+    /// to that engine. Fails with [`crate::MetaError::Fenced`] if another engine has acquired the volume, and with
+    /// [`crate::MetaError::NotKnownYet`] while a metadata member runs an older build.
     pub async fn volume_paused(&self, volume: VolumeId, writer: WriterInfo) -> Result<()> {
         self.done(&Request::VolumePaused { volume, writer }).await
     }
 
-    /// Has the writer of a volume hand it over to `to`, or to the best of those that attend; with `force` also if it does not
-    /// answer. Returns what will be done, before it is; with `dry_run` nothing is. [`crate::MetaError::Refused`] when nobody can
-    /// take the volume over.
+    /// Requests a switchover to `to`, or to the best waiting candidate. With `force`, it proceeds even if the writer does not
+    /// respond. Returns the plan before it is carried out; with `dry_run`, nothing is changed. Fails with
+    /// [`crate::MetaError::Refused`] if no engine can take over.
     pub async fn switch_over(
         &self,
         volume: VolumeId,

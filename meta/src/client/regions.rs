@@ -1,4 +1,4 @@
-//! Volumes that follow others in other regions.
+//! Client calls for cross-region replication.
 
 use sextant_redo::{Geometry, Segments, VolumeId};
 
@@ -8,9 +8,9 @@ use crate::region::{RegionChange, Upstream};
 use crate::{Result, VolumeInfo};
 
 impl MetaClient {
-    /// Makes a volume that is a copy of another one. The same call again gives the same volume; a name that is taken otherwise is refused.
-    /// [`crate::MetaError::NotKnownYet`] while an older build is part of the cluster: its engines would write to the copy. An encrypted one
-    /// lies on storage nodes that encrypt, from its beginning on.
+    /// Creates a volume that replicates a volume in another region. Repeating the call returns the same volume; any other use of a
+    /// taken name is rejected. An encrypted follower is placed on encrypting storage nodes from the start. Fails with
+    /// [`crate::MetaError::NotKnownYet`] while the cluster contains an older build, whose engines would write to the replica.
     pub async fn create_follower(
         &self,
         name: &str,
@@ -22,7 +22,8 @@ impl MetaClient {
         volume_in(self.verb(request).await?).map(|volume| self.named(volume))
     }
 
-    /// Changes what a volume has to do with other regions. [`crate::MetaError::Fenced`] where it is said by an engine whose epoch is over.
+    /// Changes a volume's cross-region replication state. Fails with [`crate::MetaError::Fenced`] if the change comes from an
+    /// engine whose epoch has been superseded.
     pub async fn change_region(&self, volume: VolumeId, change: RegionChange) -> Result<VolumeInfo> {
         volume_in(self.verb(Request::Region { volume, change }).await?)
     }

@@ -1,4 +1,4 @@
-//! How much room storage nodes have, and where new copies go.
+//! Client calls for reporting disk usage and for reading the placement order of storage nodes.
 
 use std::time::Duration;
 
@@ -11,11 +11,11 @@ use crate::api::{Reply, Request};
 use crate::room::{Place, Room};
 use crate::{MetaError, Result};
 
-/// Between two measurements of a disk: it fills in hours.
+/// The interval between disk usage reports. A disk takes hours to fill.
 const MEASURE_EVERY: Duration = Duration::from_secs(10);
 
 impl MetaClient {
-    /// Tells how full this process's data disk is, if it is time.
+    /// Reports the usage of this process's data disk to the leader, if a report is due.
     pub(super) async fn tell_room(&self, node: NodeId) {
         {
             let mut told = self.pool.room_told();
@@ -24,20 +24,20 @@ impl MetaClient {
             }
             *told = Some(Instant::now());
         }
-        // On a thread for blocking work: a file system that does not answer must not hold heartbeats up.
+        // Measure on a blocking thread, so that a hung file system cannot delay heartbeats.
         let measured = tokio::task::spawn_blocking(|| disk_space::watched("data"));
         let Ok(Ok(Some(space))) = tokio::time::timeout(MEASURE_EVERY / 10, measured).await else { return };
         let room = Room { total_bytes: space.total_bytes, free_bytes: space.free_bytes };
         match self.call(&Request::Room { node, room }).await {
             Ok(_) | Err(MetaError::NotKnownYet { .. }) => {}
             Err(error) => {
-                tracing::debug!(%node, %error, "the metadata group was not told how full the disk is")
+                tracing::debug!(%node, %error, "could not report disk usage to the metadata group")
             }
         }
     }
 
-    /// All storage nodes as places for new copies, zone by zone, the best first. [`MetaError::NotKnownYet`] from a leader whose build
-    /// does not rank them.
+    /// Returns all storage nodes ranked for the placement of new segments, by zone and best first. Fails with
+    /// [`MetaError::NotKnownYet`] if the leader's build does not rank nodes.
     pub async fn places(&self) -> Result<Vec<Place>> {
         match self.call(&Request::Places).await? {
             Reply::Places(places) => Ok(places),

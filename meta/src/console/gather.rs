@@ -1,4 +1,4 @@
-//! Asks the group, the storage nodes and the engines for what the console shows.
+//! Collects the console's data from the metadata group, the storage nodes and the engines.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -10,16 +10,16 @@ use tokio::task::JoinSet;
 
 use crate::{ClusterView, FAILOVERS_REPEAT, MetaClient, Result, WriterInfo, recent_failovers};
 
-/// How long a process may take to answer.
+/// The timeout for a request to a storage node or an engine.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// How long the group may.
+/// The timeout for a request to the metadata group.
 const GROUP_PATIENCE: Duration = Duration::from_secs(3);
 
-/// All of it; a process that does not answer is null.
+/// Collects everything that the console shows, as JSON. A process that does not respond appears as null.
 pub(super) async fn gather(client: &MetaClient, token: Option<&str>) -> Result<Value> {
     let client = client.with_deadline(GROUP_PATIENCE);
     let view = client.cluster().await?;
-    // An older leader keeps no history.
+    // A leader of an older build has no event history.
     let events = client.events().await.unwrap_or_default();
     let (nodes, writers) = tokio::join!(ask_nodes(&view), ask_writers(&view, token));
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_millis() as u64);

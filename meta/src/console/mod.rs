@@ -1,12 +1,13 @@
-//! The console: one page that shows the cluster, served by every metadata member at `/`.
+//! The web console: a single page that shows the cluster's state, served by every metadata member at `/`.
 //!
-//! | path | |
+//! | path | contents |
 //! | --- | --- |
-//! | `/` | the page, with `console.js` and `console.css`; nothing of the cluster is in them |
-//! | `/console/state` | what it shows, as JSON, for those whom [`Access`] admits |
+//! | `/` | the page, with `console.js` and `console.css`; these contain no cluster data |
+//! | `/console/state` | the data as JSON, for callers that [`Access`] admits |
 //!
-//! What must hold: users' text reaches the page as JSON and is put there as text; the page loads nothing from elsewhere and runs
-//! no script but its own, which the browser sees to; however many look, the processes are asked once a second.
+//! Invariants: user-supplied text reaches the page as JSON and is inserted as text; the page loads no external resources and runs
+//! only its own script, which the browser enforces; the cluster's processes are polled at most once a second, however many viewers
+//! there are.
 
 mod gather;
 
@@ -24,7 +25,7 @@ use tokio::sync::Mutex;
 
 use crate::MetaClient;
 
-/// An answer is given again for so long.
+/// How long the collected state is cached.
 const FRESH: Duration = Duration::from_secs(1);
 
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; \
@@ -36,7 +37,7 @@ struct Console {
     last: Mutex<Option<(Instant, Arc<str>)>>,
 }
 
-/// The routes. `client` finds the group.
+/// Returns the console's HTTP routes. `client` connects to the metadata group.
 pub(crate) fn routes(client: MetaClient, token: Option<String>) -> Router {
     let console = Console { client, access: Access::new(token), last: Mutex::default() };
     let file = |kind: &'static str, text: &'static str| {

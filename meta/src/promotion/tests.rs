@@ -1,4 +1,4 @@
-//! Volumes whose writers die, come back, and hand over, under any order of events.
+//! Tests promotion when writers die, return and hand over, in any order of events.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ fn tier(tier: u8) -> Standing {
     Standing::waiting(tier, 0)
 }
 
-/// A metadata leader with the real leases.
+/// A model of the metadata leader that uses the real lease and promotion cores.
 struct Leader {
     leases: Leases,
     promotions: Promotions,
@@ -29,7 +29,7 @@ struct Leader {
 }
 
 impl Leader {
-    /// `holder` was granted epoch 1 just now.
+    /// Creates a leader that has just granted epoch 1 to `holder`.
     fn new(holder: &'static str) -> Leader {
         let mut leases = Leases::new(LEASE);
         let now = ms(10_000);
@@ -63,7 +63,7 @@ impl Leader {
         self.promotions.attends(V, name, standing, self.now)
     }
 
-    /// Grants the next epoch to `name` if it is its turn.
+    /// Grants the next epoch to `name` if it is next in line.
     fn look(&mut self, name: &'static str) -> bool {
         let free = self.free();
         let is_resumed =
@@ -82,7 +82,7 @@ impl Leader {
         true
     }
 
-    /// All of them attend again and again, as soon as they are told to, until one is granted the volume. How long that took.
+    /// Has all candidates long-poll repeatedly until one is granted the volume. Returns the winner and the elapsed time.
     fn contest(&mut self, crew: &[(&'static str, Standing)]) -> (&'static str, Duration) {
         let began = self.now;
         for (name, standing) in crew {
@@ -94,7 +94,7 @@ impl Leader {
                     return (name, self.now - began);
                 }
                 if self.turn(name) == Some(Turn::TellAnew) {
-                    // What it hears of a writer gets older with the lease.
+                    // The time since a candidate last heard from the writer grows as the test clock advances.
                     let unheard_ms = standing.unheard_ms.map(|_| (self.now - began).as_millis() as u64);
                     self.attends(name, Standing { unheard_ms, ..*standing });
                 }
@@ -264,7 +264,7 @@ enum Event {
     Renews,
     GivesBack(Option<usize>),
     Wishes(usize, bool),
-    /// Time goes on, or leaps: a suspended machine.
+    /// Time advances, or jumps as on a suspended machine.
     Passes(u64),
     NewLeader,
 }
@@ -287,7 +287,7 @@ fn events() -> impl Strategy<Value = Vec<Event>> {
 }
 
 proptest! {
-    /// The volume never stays without a writer while somebody attends, and nobody of a higher tier gets it.
+    /// A volume with candidates soon gets a writer, and never one from a higher tier than necessary.
     #[test]
     fn the_lowest_tier_is_granted_soon(standings in standings()) {
         let mut leader = Leader::new("w");
@@ -296,13 +296,13 @@ proptest! {
         let (winner, took) = leader.contest(&crew);
         let tier_of = |name| crew.iter().find(|(other, _)| *other == name).expect("one of them").1.tier;
         let lowest = crew.iter().map(|(_, standing)| standing.tier).min().expect("somebody");
-        // Who hears a writer waits, and may be overtaken by who does not.
+        // A candidate that still hears the writer waits, so one that does not may overtake it.
         let all_hear_none = crew.iter().all(|(_, standing)| standing.unheard_ms.is_none());
         prop_assert!(tier_of(winner) == lowest || !all_hear_none);
         prop_assert!(took <= SILENCE + RETURN, "{took:?}");
     }
 
-    /// Writers that die at once: each candidate has its turn before one has a second.
+    /// If every new writer dies immediately, each candidate is promoted once before any is promoted twice.
     #[test]
     fn nobody_starves(standings in standings()) {
         let mut leader = Leader::new("w");
@@ -315,7 +315,7 @@ proptest! {
         prop_assert_eq!(had.len(), crew.len());
     }
 
-    /// Whatever happens: `look` asserts that no lease runs and that each epoch is granted once.
+    /// For any sequence of events, `look` asserts that no grant overlaps a running lease and that each epoch is granted once.
     #[test]
     fn no_order_of_events_grants_twice(events in events()) {
         let mut leader = Leader::new("a");

@@ -1,6 +1,6 @@
-//! Where the other members are. Three sources may know, and any of them may be out of date: the group's own record of members that came
-//! later or moved, this member's configuration, and what was noted when the group was formed. Who answers at a wrong address refuses,
-//! since every message names its member and cluster; then the next address is tried.
+//! Resolves the addresses of the other members. There are three sources, and any may be stale: the replicated record of members
+//! that joined or moved, this member's configuration, and the address stored when the group was formed. Every message names its
+//! target member and cluster, so a process at a wrong address rejects it, and the next address is tried.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::machine::Machine;
 
-/// See the module. Clones share it.
+/// The address book of the metadata members. Clones share state.
 #[derive(Clone)]
 pub(super) struct Directory {
     pub(super) configured: Arc<BTreeMap<u64, SocketAddr>>,
@@ -16,7 +16,7 @@ pub(super) struct Directory {
 }
 
 impl Directory {
-    /// Where member `id` may be, the likeliest first; `noted` when the group was formed.
+    /// Returns the possible addresses of member `id`, most likely first. `noted` is the address stored when the group was formed.
     pub(super) fn addresses(&self, id: u64, noted: Option<&str>) -> Vec<SocketAddr> {
         let recorded = self.machine.read(|state| state.roster.addresses.get(&id).copied());
         let configured = self.configured.get(&id).copied();

@@ -1,22 +1,21 @@
-//! Durable bytes: one redb file, one thread that writes it.
+//! Durable storage for Raft: one redb file, written by one thread.
 //!
-//! Layout (table, key, value). Every value is `CRC32C(key bytes ++ payload), u32 LE` followed by the payload, JSON:
+//! Every value is `CRC32C(key bytes ++ payload), u32 LE` followed by the payload in JSON:
 //!
 //! | table | key | payload |
 //! | --- | --- | --- |
 //! | `log` | index, u64 | Raft log entry |
-//! | `facts` | `format` | 1; 2 once anything in the file needs a build of a higher level than 0 |
-//! | `facts` | `level` | the level that is needed, with format 2 |
+//! | `facts` | `format` | 1; 2 once anything in the file needs a feature level above 0 |
+//! | `facts` | `level` | the required feature level, with format 2 |
 //! | `facts` | `member` | this member's id |
-//! | `facts` | `vote`, `committed`, `purged` | Raft's |
+//! | `facts` | `vote`, `committed`, `purged` | Raft's persistent state |
 //! | `facts` | `snapshot` | `{meta, state}` of the newest snapshot |
 //!
-//! What must hold:
-//! - Writes become durable in the order in which they were given, several of them by one commit; each is called back
-//!   after its commit, in that order.
-//! - redb commits are atomic: after a crash a batch is there whole or not at all.
-//! - The first failed write is the last: a failed fsync is never retried, everything after it fails too, and
-//!   [`Disk::failed`] tells, so that the process stops.
+//! Invariants:
+//! - Writes become durable in submission order, several per commit. Each callback runs after its commit, in the same order.
+//! - redb commits are atomic: after a crash, a batch is either fully present or absent.
+//! - A failed fsync is never retried. Every later write fails too, and [`Disk::failed`] reports the failure so that the process
+//!   stops.
 
 use std::io;
 use std::path::Path;
@@ -31,14 +30,14 @@ use tokio::sync::{oneshot, watch};
 const LOG: TableDefinition<u64, &[u8]> = TableDefinition::new("log");
 const FACTS: TableDefinition<&str, &[u8]> = TableDefinition::new("facts");
 
-/// Page cache of redb, in bytes: the whole metadata fits.
+/// The size of redb's page cache in bytes, enough for all metadata.
 const CACHE_BYTES: usize = 16 << 20;
-/// Writes that share a commit at most.
+/// The maximum number of writes per commit.
 const BATCH_MAX: usize = 256;
 
-/// Layout of a file that every build opens.
+/// The file format version that every build can open.
 pub(super) const FORMAT: u32 = 1;
-/// Layout of a file that says which level it needs. Builds from before there were levels refuse it.
+/// The format version of a file that records its required feature level. Builds that predate feature levels reject it.
 pub(super) const FORMAT_WITH_LEVEL: u32 = 2;
 
 /// The keys of table `facts`.
@@ -52,26 +51,26 @@ pub(super) mod fact {
     pub(in crate::raft) const SNAPSHOT: &str = "snapshot";
 }
 
-/// One write.
+/// A write operation for the disk thread.
 pub(super) enum Write {
     /// Adds or replaces log entries.
     Append(Vec<(u64, Vec<u8>)>),
     /// Removes the entries from this index on.
     TruncateFrom(u64),
-    /// Removes the entries up to this index, and notes the log id.
+    /// Removes the entries up to this index, and stores the last purged log id.
     Purge(u64, Vec<u8>),
-    /// Sets a fact.
+    /// Stores a value in the `facts` table.
     Put(&'static str, Vec<u8>),
 }
 
 type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 
-/// The open file. Clones share it; the last one closes it.
+/// A handle to the open Raft storage file. Clones share the file, which is closed when the last clone is dropped.
 #[derive(Clone)]
 pub(super) struct Disk {
     db: Arc<Database>,
     jobs: mpsc::Sender<(Write, Done)>,
-    /// What the file says that it needs.
+    /// The feature level that the file requires.
     level: Arc<Mutex<Level>>,
     failed: watch::Receiver<Option<String>>,
 }
@@ -89,7 +88,7 @@ impl Disk {
         Disk::start(db)
     }
 
-    /// Over another backend, for faults.
+    /// Opens the store on a custom backend, for fault injection.
     #[cfg(test)]
     pub(super) fn over(backend: impl redb::StorageBackend) -> io::Result<Disk> {
         Disk::start(builder().create_with_backend(backend).map_err(io::Error::other)?)
@@ -113,12 +112,12 @@ impl Disk {
         Ok(disk)
     }
 
-    /// The level that a build must know to open this file.
+    /// Returns the feature level that a build needs to open this file.
     pub(super) fn level(&self) -> Level {
         *self.level.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Marks the file: what is queued behind this needs a build that knows `level`.
+    /// Marks the file as requiring feature `level`, before any write that is queued later.
     pub(super) fn require(&self, level: Level) -> io::Result<()> {
         let mut known = self.level.lock().unwrap_or_else(PoisonError::into_inner);
         if level > *known {
@@ -136,20 +135,20 @@ impl Disk {
         }
     }
 
-    /// Queues a write, at once; the future waits until it is durable.
+    /// Queues a write immediately, and returns a future that resolves when it is durable.
     pub(super) fn write(&self, write: Write) -> impl Future<Output = io::Result<()>> + Send + use<> {
         let (done, durable) = oneshot::channel();
-        // The receiver is gone only when the caller was cancelled; the write happens in its turn all the same.
+        // The receiver is gone only if the caller was cancelled. The write is still performed in order.
         self.submit(write, move |result| drop(done.send(result)));
         async { durable.await.map_err(|_| io::Error::other("the disk thread is gone"))? }
     }
 
-    /// Turns to the reason when a write has failed.
+    /// Returns a watch channel that receives the error once a write has failed.
     pub(super) fn failed(&self) -> watch::Receiver<Option<String>> {
         self.failed.clone()
     }
 
-    /// A fact, checked.
+    /// Reads a value from the `facts` table and verifies its checksum.
     pub(super) fn fact<T: DeserializeOwned>(&self, key: &str) -> io::Result<Option<T>> {
         let read = self.db.begin_read().map_err(io::Error::other)?;
         let table = read.open_table(FACTS).map_err(io::Error::other)?;
@@ -157,7 +156,7 @@ impl Disk {
         open(key.as_bytes(), key, value.value()).map(Some)
     }
 
-    /// The whole log, each entry checked, in order of index.
+    /// Reads the whole Raft log in index order, verifying each entry's checksum.
     pub(super) fn log<T: DeserializeOwned>(&self) -> io::Result<Vec<(u64, T)>> {
         let read = self.db.begin_read().map_err(io::Error::other)?;
         let table = read.open_table(LOG).map_err(io::Error::other)?;
@@ -178,7 +177,7 @@ fn builder() -> redb::Builder {
     builder
 }
 
-/// A value as it is stored under `key`.
+/// Encodes a value for storage under `key`: a checksum followed by JSON.
 pub(super) fn seal(key: &[u8], value: &impl Serialize) -> io::Result<Vec<u8>> {
     let mut out = vec![0; 4];
     serde_json::to_writer(&mut out, value)?;

@@ -1,4 +1,4 @@
-//! This member's part in the group, for the rest of the crate.
+//! The interface through which the rest of the crate uses this member's Raft instance.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -28,45 +28,45 @@ use crate::{MetaError, Result};
 
 /// The leader sends a heartbeat after this many probes of its scheduling: every 100 ms.
 const HEARTBEAT_PROBES: u32 = 2;
-/// How long the answer to a heartbeat may take, in milliseconds. openraft takes that from its heartbeat interval, so the interval is
-/// set to this and [`Group::keep_time`] sends the heartbeats in between.
+/// The timeout for a heartbeat's reply, in milliseconds. openraft derives it from its heartbeat interval, so that interval is set
+/// to this value and [`Group::keep_time`] sends more frequent heartbeats.
 const HEARTBEAT_LIMIT_MS: u64 = 500;
-/// Shortest silence after which a member stands for election: six heartbeats, so that a noisy machine loses none.
+/// The minimum election timeout: six heartbeats, so that a loaded machine does not cause spurious elections.
 const ELECTION_MS_MIN: u64 = 600;
-/// Longest such silence.
+/// The maximum election timeout.
 const ELECTION_MS_MAX: u64 = 1200;
-/// Log entries between two snapshots.
+/// The number of log entries between snapshots.
 pub(super) const SNAPSHOT_EVERY: u64 = 1000;
-/// Entries kept behind a snapshot, for members that lag a little.
+/// The number of log entries retained before a snapshot, for members that lag slightly.
 const KEEP_BEHIND: u64 = 200;
-/// Entries of one AppendEntries. With [`COMMAND_MAX`] and the node limit this fits a frame.
+/// The maximum number of entries per AppendEntries. With [`COMMAND_MAX`] and the node limit, the request fits in a frame.
 const APPEND_MAX: u64 = 32;
-/// How long a command or a read may wait for the group.
+/// The timeout for committing a command or confirming a read.
 pub(super) const WAIT: Duration = Duration::from_millis(2500);
-/// A leader that heard from a quorum within this time may say who lives.
+/// A leader counts as confirmed, and may judge liveness, for this long after it last heard from a quorum.
 const QUORUM_FRESH: Duration = Duration::from_millis(ELECTION_MS_MAX);
 
-/// Largest request of a client, in bytes, as most of it may go into one log entry.
+/// The maximum size in bytes of a client request, since most of a request may go into one log entry.
 pub(crate) const COMMAND_MAX: usize = 64 << 10;
 
-/// Who leads, as this member knows it.
+/// This member's view of who the Raft leader is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Leadership {
     /// The leader's id, if known.
     pub(crate) leader: Option<u64>,
-    /// Whether it is this member, by its own knowledge.
+    /// Whether this member believes that it is the leader.
     pub(crate) leads: bool,
-    /// Whether a quorum confirmed that lately.
+    /// Whether a quorum has recently confirmed this member's leadership.
     pub(crate) confirmed: bool,
-    /// Raft term.
+    /// The current Raft term.
     pub(crate) term: u64,
-    /// Log index applied here.
+    /// The index of the last log entry that this member has applied.
     pub(crate) applied: u64,
-    /// "leader", "follower" ...
+    /// This member's Raft role, such as "leader" or "follower".
     pub(crate) role: &'static str,
 }
 
-/// A running member. Clones share it.
+/// A handle to this member's running Raft instance. Clones share state.
 #[derive(Clone)]
 pub(crate) struct Group {
     pub(super) id: u64,
@@ -78,7 +78,7 @@ pub(crate) struct Group {
 }
 
 impl Group {
-    /// Starts Raft over an opened store.
+    /// Starts Raft on an open store.
     pub(crate) async fn start(id: u64, peers: BTreeMap<u64, SocketAddr>, store: Store) -> Result<Group> {
         let directory = Directory { configured: Arc::new(peers), machine: store.machine.clone() };
         let config = config().validate().map_err(MetaError::fatal)?;
@@ -91,12 +91,13 @@ impl Group {
         Ok(Group { id, directory, store, levels, scheduling: Arc::default(), raft })
     }
 
-    /// How late this process runs.
+    /// Locks and returns the record of this process's scheduling delay.
     pub(crate) fn scheduling(&self) -> MutexGuard<'_, Scheduling> {
         self.scheduling.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Measures how late this process runs, holds elections back accordingly, and sends a leader's heartbeats. Never returns.
+    /// Runs forever: measures this process's scheduling delay, postpones elections accordingly, and sends heartbeats while this
+    /// member leads.
     pub(crate) async fn keep_time(&self, now: impl Fn() -> Moment) {
         let mut probes = 0_u32;
         loop {
@@ -110,13 +111,13 @@ impl Group {
             self.raft.runtime_config().elect(may_stand);
             probes = probes.wrapping_add(1);
             if probes.is_multiple_of(HEARTBEAT_PROBES) && self.leadership().leads {
-                // `stopped` reports a Raft that has ended.
+                // Ignore the error: `stopped` reports it if Raft has shut down.
                 let _ = self.raft.trigger().heartbeat().await;
             }
         }
     }
 
-    /// Forms the group with all members, unless this member has history already.
+    /// Initializes the Raft group with all configured members, unless this member already has Raft state.
     pub(crate) async fn initialize(&self) -> Result<()> {
         let members: BTreeMap<u64, BasicNode> =
             self.directory.configured.iter().map(|(id, addr)| (*id, BasicNode::new(addr))).collect();
@@ -126,10 +127,10 @@ impl Group {
         }
     }
 
-    /// Has the group apply `command`; returns what it did, once a quorum has it durably and it is applied here.
+    /// Proposes `command`, and returns its result once a quorum has stored it durably and this member has applied it.
     pub(crate) async fn propose(&self, command: Command) -> Result<Applied> {
         if let Err(behind) = self.check_known(&command) {
-            // Only the leader hears from every member.
+            // Only the leader knows every member's feature level, so a follower redirects the caller.
             let now = self.leadership();
             return Err(if now.leads { behind } else { self.led_by(now.leader, None) });
         }
@@ -151,13 +152,13 @@ impl Group {
         outcome
     }
 
-    /// Keeps what some member could not read out of the log.
+    /// Rejects a command that some member's build could not parse, so that it never enters the log.
     fn check_known(&self, command: &Command) -> Result<()> {
         let level = command.level();
         let (used, by_members) = self.store.read(|state| (state.level, state.log_level()));
         let known = match command {
             _ if level <= used => Ok(()),
-            // Only members read it.
+            // Only metadata members read this command, so only their feature levels matter.
             _ if command.is_for_members() && level <= by_members => Ok(()),
             _ if command.is_for_members() || matches!(command, Command::RaiseLevel { .. }) => {
                 self.others_know(level, command.excused_member())
@@ -167,12 +168,12 @@ impl Group {
         known.map_err(|who| MetaError::NotKnownYet { level, who })
     }
 
-    /// Whether every member of the group has said lately that it knows `level`; else one that has not, and why.
+    /// Checks that every member has recently reported support for `level`. The error names a member that has not, and why.
     pub(crate) fn members_know(&self, level: Level) -> Result<(), String> {
         self.others_know(level, None)
     }
 
-    /// The same without one that is excused. Should it come back with an older build, it is sent nothing.
+    /// Like `members_know`, but ignores the member `excused`. If that member returns with an older build, nothing is sent to it.
     fn others_know(&self, level: Level, excused: Option<u64>) -> Result<(), String> {
         if Level::OURS < level {
             return Err(format!("metadata member {} runs a build that knows level {}", self.id, Level::OURS));
@@ -187,13 +188,13 @@ impl Group {
         behind.next().map_or(Ok(()), |(id, why)| Err(format!("metadata member {id} {why}")))
     }
 
-    /// How long ago this member was answered by another one; for ever when it never was.
+    /// Returns the time since `member` last replied to this member, or `Duration::MAX` if it never did.
     pub(crate) fn silence(&self, member: u64) -> Duration {
         if member == self.id { Duration::ZERO } else { self.levels.silence(member).unwrap_or(Duration::MAX) }
     }
 
-    /// ReadIndex: when this returns, this member led `term` (returned) at some moment after the call, and its state has
-    /// everything that was committed before the call.
+    /// Performs a ReadIndex barrier and returns the term. On return, this member was the leader of that term at some moment after
+    /// the call, and its state includes everything committed before the call.
     pub(crate) async fn read_barrier(&self) -> Result<u64> {
         let began = Instant::now();
         let barrier = async {
@@ -213,12 +214,12 @@ impl Group {
         Ok(term)
     }
 
-    /// Who leads, as this member knows it.
+    /// Returns this member's view of who the leader is.
     pub(crate) fn leadership(&self) -> Leadership {
         leadership(self.id, &self.metrics())
     }
 
-    /// Runs until leadership may have changed.
+    /// Waits until the leader or the term may have changed.
     pub(crate) async fn changed(&self) {
         let mut watch = self.raft.metrics();
         let before = leadership(self.id, &self.metrics());
@@ -228,11 +229,11 @@ impl Group {
                 return;
             }
         }
-        // Raft is gone; `stopped` tells why.
+        // Raft has shut down; `stopped` reports the reason.
         std::future::pending().await
     }
 
-    /// Resolves when this member cannot go on: its disk failed, or Raft stopped.
+    /// Waits until this member cannot continue, because its disk failed or Raft stopped, and returns the error.
     pub(crate) async fn stopped(&self) -> MetaError {
         let mut failed = self.store.disk.failed();
         let mut watch = self.raft.metrics();
@@ -253,19 +254,18 @@ impl Group {
         }
     }
 
-    /// Stops Raft.
     pub(crate) async fn shutdown(&self) {
         if let Err(error) = self.raft.shutdown().await {
-            tracing::warn!(%error, "Raft did not stop in order");
+            tracing::warn!(%error, "Raft did not shut down cleanly");
         }
     }
 
-    /// Answers the RPC of a peer whose build knows `level` with the reply's payload. `bulk` is what came as snapshot pieces
-    /// before it.
+    /// Handles a Raft RPC from a peer at feature `level`, and returns the reply's payload. `bulk` holds the snapshot parts that
+    /// preceded the RPC.
     pub(crate) async fn answer(&self, kind: u8, level: Level, payload: &[u8], bulk: Vec<u8>) -> Vec<u8> {
         let used = self.store.read(MetaState::log_level);
         if level < used {
-            // The one refusal with a text that every build can show in its log.
+            // `Malformed` is the only refusal with free text that every build can log.
             return reply::<()>(Err(Refusal::Malformed(too_old(level, used))));
         }
         match kind {
@@ -324,7 +324,7 @@ impl Group {
         if bulk.len() != end.bytes {
             return Err(format!("a snapshot of {} bytes came as {}", end.bytes, bulk.len()));
         }
-        // Checked before Raft sees it: what cannot be read must not become this member's state.
+        // Validate the snapshot before Raft sees it, so that an unreadable snapshot never becomes this member's state.
         serde_json::from_slice::<crate::state::MetaState>(&bulk).map_err(|error| error.to_string())?;
         let snapshot =
             openraft::type_config::alias::SnapshotOf::<Types, Vec<u8>> { meta: end.meta, snapshot: bulk };
@@ -332,7 +332,7 @@ impl Group {
     }
 
     pub(super) fn metrics(&self) -> RaftMetrics<Types> {
-        // Cloned at once: a borrow that is kept blocks Raft.
+        // Clone immediately, because holding the borrow blocks Raft.
         self.raft.metrics().borrow_watched().clone()
     }
 
@@ -354,33 +354,33 @@ impl Group {
         self.led_by(forward.leader_id, forward.leader_node.as_ref().map(|node| node.addr.as_str()))
     }
 
-    /// What a request that belongs to the leader is answered elsewhere.
+    /// Returns the error that redirects a request to the leader.
     fn led_by(&self, leader: Option<u64>, noted: Option<&str>) -> MetaError {
         let addresses = leader.map(|id| self.directory.addresses(id, noted));
         MetaError::NotLeader { leader: addresses.and_then(|addresses| addresses.first().copied()) }
     }
 }
 
-/// What is wrong with a member of `level` in a group that uses a higher one.
+/// Returns the error text for a member whose feature `level` is below the level `used` by the group.
 pub(super) fn too_old(level: Level, used: Level) -> String {
     format!(
         "the group uses level {used}, and that member's build knows level {level}: start it with a newer build"
     )
 }
 
-/// The answer to any RPC before this member takes part.
+/// Returns the reply to any RPC that arrives before this member has started Raft.
 pub(crate) fn starting() -> Vec<u8> {
     reply::<()>(Err(Refusal::Starting))
 }
 
 fn reply<A: Serialize>(answer: Result<A, Refusal>) -> Vec<u8> {
-    // These types are plain data with string keys; an empty reply, which no peer can read, is the worst outcome.
+    // Serialization cannot fail for these plain types with string keys. At worst the reply is empty, which no peer accepts.
     serde_json::to_vec(&answer).unwrap_or_default()
 }
 
 fn leadership(id: u64, metrics: &RaftMetrics<Types>) -> Leadership {
     let leads = metrics.state == ServerState::Leader && metrics.current_leader == Some(id);
-    // A sole voter is its own quorum, and no peer's answer ever says so.
+    // A sole voter is its own quorum, and never receives an acknowledgement from a peer.
     let alone = || metrics.membership_config.voter_ids().eq([id]);
     let heard = || metrics.last_quorum_acked.is_some_and(|at| at.elapsed() < QUORUM_FRESH);
     Leadership {
@@ -410,11 +410,11 @@ fn config() -> Config {
         snapshot_policy: SnapshotPolicy::LogsSinceLast(SNAPSHOT_EVERY),
         max_in_snapshot_log_to_keep: KEEP_BEHIND,
         replication_lag_threshold: 2 * SNAPSHOT_EVERY,
-        // A member that comes back is found within half a second.
+        // Retry often enough to reach a returning member within half a second.
         backoff: "50ms 100ms 200ms ...500ms".to_owned(),
-        // A member that was cut off must not unseat a healthy leader when it returns.
+        // Pre-vote keeps a partitioned member from deposing a healthy leader when it returns.
         enable_pre_vote: Some(true),
-        // A restarted leader is elected anew: its state may be behind what it had answered.
+        // A restarted leader must be re-elected, because its state may lag behind replies that it has already sent.
         enable_leader_restore: Some(false),
         ..Config::default()
     }

@@ -1,9 +1,9 @@
-//! What the other members' builds know. Entries of the log, snapshots and messages that an older build cannot read in full stay
-//! away from it:
+//! Tracks the feature levels of the other members. An older build never receives log entries, snapshots or messages that it cannot
+//! fully parse:
 //!
-//! - [`super::Group::propose`] appends a command only once the cluster's level is that high;
-//! - a connection to a member begins with a question for its level, which every build answers ([`super::network`]);
-//! - the file is marked before anything newer is written to it ([`super::disk::Disk::require`]).
+//! - [`super::Group::propose`] appends a command only once the cluster's level is high enough.
+//! - A connection to a member starts with a request for its level, which every build answers ([`super::network`]).
+//! - The file is marked with the required level before anything newer is written to it ([`super::disk::Disk::require`]).
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,20 +11,20 @@ use std::time::{Duration, Instant};
 
 use sextant_redo::Level;
 
-/// A member whose last answer is older may be running another build by now.
+/// How long a member's reported feature level is trusted. After that, it may have restarted with another build.
 const FRESH: Duration = Duration::from_secs(2);
 
-/// Levels by the members' last answers. Clones share them.
+/// The feature level and time of each member's last reply. Clones share state.
 #[derive(Clone, Default)]
 pub(super) struct PeerLevels(Arc<Mutex<BTreeMap<u64, (Level, Instant)>>>);
 
 impl PeerLevels {
-    /// Notes an answer.
+    /// Records a reply from `member` at feature `level`.
     pub(super) fn heard(&self, member: u64, level: Level) {
         self.lock().insert(member, (level, Instant::now()));
     }
 
-    /// Why `member` cannot be said to know `level`.
+    /// Returns the reason why `member` is not known to support `level`, or `None` if it is.
     pub(super) fn behind(&self, member: u64, level: Level) -> Option<String> {
         match self.lock().get(&member) {
             Some((known, at)) if at.elapsed() < FRESH => {
@@ -34,7 +34,7 @@ impl PeerLevels {
         }
     }
 
-    /// How long ago `member` answered, if it ever did.
+    /// Returns the time since `member` last replied, if it ever did.
     pub(super) fn silence(&self, member: u64) -> Option<Duration> {
         self.lock().get(&member).map(|(_, at)| at.elapsed())
     }

@@ -1,7 +1,7 @@
-//! A connection to another member that outlives the calls on it.
+//! A persistent connection to another member, which survives cancelled calls.
 //!
-//! A call may be cancelled at any point. What it has not sent yet goes out before the next call, and its late answer is skipped. So a
-//! slow peer costs no new connection and no TLS handshake.
+//! A call may be cancelled at any point. Its unsent bytes are sent before the next call, and its late reply is skipped. A slow
+//! peer therefore causes no reconnection and no TLS handshake.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use tokio::time::Instant;
 
 use super::wire::{SNAPSHOT_PART, SNAPSHOT_PART_BYTES};
 
-/// A connection on which an answer has been due for this long is replaced: its packets may be lost on the way.
+/// A connection is replaced once a reply has been outstanding for this long, because its packets may be getting lost.
 pub(super) const STALLED: Duration = Duration::from_secs(3);
 
-/// See the module.
+/// A connection to another member on which calls can be cancelled safely.
 pub(super) struct Link {
     pub(super) addr: SocketAddr,
     reader: FrameReader<ReadHalf>,
@@ -26,7 +26,7 @@ pub(super) struct Link {
     unsent: Bytes,
     /// The ID of the last request.
     requests: u64,
-    /// Since when an answer is due and none has come.
+    /// The time since which a reply has been outstanding with nothing received.
     waits_since: Option<Instant>,
 }
 
@@ -43,12 +43,12 @@ impl Link {
         }
     }
 
-    /// Whether the peer has answered nothing for [`STALLED`].
+    /// Whether a reply has been outstanding for at least [`STALLED`].
     pub(super) fn is_stalled(&self) -> bool {
         self.waits_since.is_some_and(|since| since.elapsed() >= STALLED)
     }
 
-    /// Sends a request, after `bulk` in pieces, and returns its answer. Cancel-safe. After an error the connection is useless.
+    /// Sends `bulk` in parts, then the request, and returns the reply. Cancel-safe. After an error, the connection is unusable.
     pub(super) async fn exchange(&mut self, kind: u8, payload: &[u8], bulk: &[u8]) -> Result<Frame, String> {
         self.waits_since.get_or_insert_with(Instant::now);
         self.send().await?;
@@ -63,7 +63,7 @@ impl Link {
         loop {
             let reply = self.reader.expect_next().await.map_err(|error| error.to_string())?;
             if reply.request > self.requests {
-                return Err(format!("an answer to request {}, which was not sent", reply.request));
+                return Err(format!("received a reply to request {}, which was never sent", reply.request));
             }
             self.waits_since = (reply.request < self.requests).then(Instant::now);
             if self.waits_since.is_none() {
@@ -97,7 +97,7 @@ mod tests {
         let addr = listener.local_addr().expect("bound");
         let mut link = Link::new(addr, inside::connect(addr).await.expect("connected"));
         let (read, mut write) = listener.accept().await.expect("accepted").0.into_split();
-        // The peer reads nothing yet. The second call is cancelled in the middle of its bytes.
+        // The peer is not reading yet, so the second call is cancelled in the middle of sending.
         for bulk in [Vec::new(), vec![7; 32 << 20]] {
             assert!(timeout(Duration::from_millis(20), link.exchange(1, b"late", &bulk)).await.is_err());
         }

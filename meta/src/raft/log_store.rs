@@ -1,8 +1,8 @@
-//! Raft's log and vote: in memory for reading, on [`Disk`] before any callback.
+//! Raft's log and vote. They are cached in memory for reading, and written to [`Disk`] before any callback runs.
 //!
-//! The log is short (snapshots every [`super::group::SNAPSHOT_EVERY`] entries) and its entries are small, so all of it is kept
-//! in memory: an entry is readable as soon as `append` returns, and a read never waits for the disk. What is on disk is
-//! read once, at start, and checked: checksums, indexes without a hole, each entry under its own index.
+//! The log is short (a snapshot is taken every [`super::group::SNAPSHOT_EVERY`] entries) and its entries are small, so all of it
+//! is cached. An entry is readable as soon as `append` returns, and a read never waits for the disk. The file is read once at
+//! startup and validated: checksums, no holes in the indexes, and each entry stored under its own index.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -16,7 +16,7 @@ use openraft::{EntryPayload, OptionalSend, RaftLogReader};
 use super::disk::{Disk, Write, fact, seal};
 use super::{Entry, LogId, Types, Vote};
 
-/// Raft's log storage. Clones share it.
+/// Raft's log storage. Clones share state.
 #[derive(Clone)]
 pub(super) struct LogStore {
     disk: Disk,
@@ -32,7 +32,7 @@ struct Cache {
 }
 
 impl LogStore {
-    /// Reads and checks what is on disk.
+    /// Loads and validates the log and the vote from disk.
     pub(super) fn open(disk: Disk) -> io::Result<LogStore> {
         let cache = Cache {
             vote: disk.fact(fact::VOTE)?,
@@ -50,7 +50,7 @@ impl LogStore {
         cache.vote.is_some() || cache.purged.is_some() || !cache.entries.is_empty()
     }
 
-    /// Log index up to which entries were removed; 0 for none.
+    /// Returns the index up to which the log was purged, or 0 if it never was.
     pub(super) fn purged(&self) -> u64 {
         self.read().purged.map_or(0, |id| id.index)
     }
@@ -96,7 +96,7 @@ impl RaftLogReader<Types> for LogStore {
         range: R,
     ) -> io::Result<Vec<Entry>> {
         let cache = self.read();
-        // BTreeMap::range panics on a range that ends before it starts; such a range holds nothing.
+        // Filter instead of calling `BTreeMap::range`, which panics on a range that ends before it starts.
         Ok(cache
             .entries
             .iter()
@@ -128,8 +128,8 @@ impl RaftLogStorage<Types> for LogStore {
         Ok(())
     }
 
-    /// Queued, not awaited: it becomes durable behind the entries it speaks of. When a crash loses it, the state is
-    /// merely older after the restart, and no answer is given before ReadIndex has caught up.
+    /// Queues the committed id without waiting; it becomes durable after the entries that it covers. If a crash loses it, the
+    /// state is merely older after the restart, and no reply is sent until ReadIndex has caught up.
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         self.change().committed = committed;
         let sealed = seal(fact::COMMITTED.as_bytes(), &committed)?;

@@ -1,10 +1,11 @@
-//! The state machine as Raft sees it: [`MetaState`] in memory, snapshots of it on [`Disk`].
+//! The Raft state machine: [`MetaState`] in memory, with snapshots on [`Disk`].
 //!
-//! `apply` touches memory alone; a restart loads the newest snapshot and applies the log up to the committed id again,
-//! which gives the same state because `apply` is pure. Every entry is answered, blank ones and membership too.
+//! `apply` changes only memory. A restart loads the newest snapshot and replays the log up to the committed id, which yields the
+//! same state because `apply` is pure. Every entry gets a response, including blank and membership entries.
 //!
-//! What must hold: the stored snapshot never gets older. openraft builds a snapshot in a task of its own and may install a newer
-//! one meanwhile; the log is purged behind the newest, so an older one in its place would leave a hole that no start gets over.
+//! Invariant: the stored snapshot is never replaced by an older one. openraft builds a snapshot in a separate task and may install
+//! a newer one meanwhile. The log is purged up to the newest snapshot, so storing an older one would leave a hole that prevents
+//! startup.
 
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
@@ -20,18 +21,18 @@ use super::{LogId, Membership, SnapshotMeta, Types};
 use crate::api::StateCopy;
 use crate::state::{Applied, MetaState, Outcome};
 
-/// A snapshot in transit: the state as JSON.
+/// A snapshot as sent between members: the state in JSON.
 pub(super) type SnapshotBytes = Vec<u8>;
 type Snapshot = openraft::type_config::alias::SnapshotOf<Types, SnapshotBytes>;
 
-/// A snapshot as it is stored.
+/// The on-disk form of a snapshot.
 #[derive(Serialize, Deserialize)]
 struct Stored {
     meta: SnapshotMeta,
     state: MetaState,
 }
 
-/// State and how far it is.
+/// The current state, with the last applied log id and membership.
 #[derive(Clone, Default)]
 struct Current {
     state: MetaState,
@@ -39,14 +40,14 @@ struct Current {
     membership: Membership,
 }
 
-/// Raft's state machine. Clones share it.
+/// Raft's state machine. Clones share state.
 #[derive(Clone)]
 pub(super) struct Machine {
     disk: Disk,
     current: Arc<RwLock<Current>>,
-    /// The end of the newest snapshot that was given to the disk.
+    /// The last log id of the newest snapshot that was queued for writing.
     stored: Arc<Mutex<Option<LogId>>>,
-    /// Log index of the last applied entry. Watchers wake on each.
+    /// Publishes the index of the last applied entry.
     progress: watch::Sender<u64>,
 }
 
@@ -64,25 +65,25 @@ impl Machine {
         Ok(Machine { disk, current: Arc::new(RwLock::new(current)), stored, progress })
     }
 
-    /// Reads the state. `read` must be short: `apply` waits for it.
+    /// Runs `read` on the state. It must be quick, because it blocks `apply`.
     pub(super) fn read<T>(&self, read: impl FnOnce(&MetaState) -> T) -> T {
         read(&self.current().state)
     }
 
-    /// The state as it is now.
+    /// Returns a copy of the current state.
     pub(super) fn copy(&self) -> io::Result<StateCopy> {
         let current = self.current().clone();
         let end = current.applied.map_or(0, |id| id.index);
         Ok(StateCopy { end, meta: serde_json::to_value(current.meta())?, state: current.state })
     }
 
-    /// Takes another member's state in place of an older one.
+    /// Replaces this member's older state with a copy of another member's.
     pub(super) async fn take(&mut self, copy: StateCopy) -> io::Result<()> {
         let meta = serde_json::from_value(copy.meta)?;
         self.install_snapshot(&meta, serde_json::to_vec(&copy.state)?).await
     }
 
-    /// Wakes on every applied entry.
+    /// Returns a watch channel that is notified of every applied entry.
     pub(super) fn progress(&self) -> watch::Receiver<u64> {
         self.progress.subscribe()
     }
@@ -95,7 +96,7 @@ impl Machine {
         self.current.write().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Makes a snapshot durable, unless a newer one is there or on its way.
+    /// Writes a snapshot durably, unless a newer one is already stored or queued.
     async fn store(&self, snapshot: &Stored) -> io::Result<()> {
         self.store_sealed(snapshot, seal(fact::SNAPSHOT.as_bytes(), snapshot)?).await
     }
@@ -109,7 +110,7 @@ impl Machine {
             }
             *stored = snapshot.meta.last_log_id;
             self.disk.require(snapshot.state.log_level())?;
-            // Queued under the lock: the disk sees snapshots in the order in which they were compared.
+            // Queue the write under the lock, so that snapshots reach the disk in the order in which they were compared.
             self.disk.write(Write::Put(fact::SNAPSHOT, sealed))
         };
         written.await
@@ -182,7 +183,7 @@ impl RaftStateMachine<Types> for Machine {
     }
 }
 
-/// Stores a copy of the state while `apply` goes on.
+/// Builds and stores a snapshot from a copy of the state, while `apply` continues.
 pub(super) struct Builder {
     machine: Machine,
     copy: Current,

@@ -1,4 +1,4 @@
-//! The members of the Raft group: who they are, how far they are, and the steps that change them ([`crate::regroup`]).
+//! The membership of the Raft group: the members, their replication lag, and the steps that change them ([`crate::regroup`]).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -11,23 +11,23 @@ use super::group::WAIT;
 use crate::regroup::{Grouped, Step};
 use crate::{MetaError, Result};
 
-/// A member that was answered within this time lives.
+/// A member counts as alive for this long after its last reply.
 const ALIVE: Duration = Duration::from_secs(3);
-/// Entries that a member may lack and still be called up to date: those of a moment.
+/// The maximum number of log entries by which a member may lag and still count as up to date.
 const BEHIND_MAX: u64 = 100;
 
-/// A member as Raft knows it.
+/// A member of the Raft configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct RaftMember {
-    /// Where it is most likely.
+    /// The member's most likely address.
     pub(crate) addr: SocketAddr,
     pub(crate) votes: bool,
-    /// Log entries that it lacks, at the leader.
+    /// The number of log entries by which the member lags. Known only at the leader.
     pub(crate) lacks: Option<u64>,
 }
 
 impl Group {
-    /// The members by id; none before the group is formed, or as long as this member has not been let in.
+    /// Returns the members by id. The result is empty until the group is formed and this member has been added to it.
     pub(crate) fn members(&self) -> BTreeMap<u64, RaftMember> {
         let metrics = self.metrics();
         let voters: BTreeSet<u64> = metrics.membership_config.voter_ids().collect();
@@ -43,7 +43,7 @@ impl Group {
         metrics.membership_config.nodes().filter_map(member).collect()
     }
 
-    /// The group as [`crate::regroup`] wants to know it.
+    /// Returns the group's current membership in the form that [`crate::regroup`] needs.
     pub(crate) fn grouped(&self) -> Grouped {
         let members = self.members();
         let those = |wanted: &dyn Fn(u64, &RaftMember) -> bool| {
@@ -65,9 +65,9 @@ impl Group {
         }
     }
 
-    /// Takes a step; [`Step::Settle`] is the state machine's.
+    /// Performs one step of a membership change. [`Step::Settle`] is left to the state machine.
     pub(crate) async fn take_step(&self, step: Step) -> Result<()> {
-        // What leaves is no member of any kind afterwards.
+        // `retain` is false for removals, so that a removed voter does not stay on as a learner.
         let (change, retain) = match step {
             Step::Finish => (ChangeMembers::AddVoterIds(BTreeSet::new()), false),
             Step::Learn(id) => {
@@ -93,7 +93,7 @@ impl Group {
         self.change(change, retain).await
     }
 
-    /// A change that is given up half-way is finished by the next step.
+    /// Submits a membership change to Raft. If it times out halfway, the next step finishes it.
     async fn change(&self, change: ChangeMembers<u64, BasicNode>, retain: bool) -> Result<()> {
         match tokio::time::timeout(WAIT, self.raft.change_membership(change, retain)).await {
             Ok(Ok(_)) => Ok(()),

@@ -1,9 +1,9 @@
-//! Raft's calls to another member: frames over one TCP connection per purpose (replication, heartbeat, votes, snapshots). A
-//! connection is opened when first needed, survives late calls ([`super::link`]), and is passed on to the next client of that member.
+//! Raft RPCs to other members: frames over one TCP connection per purpose (replication, heartbeats, votes, snapshots). A
+//! connection is opened on first use, survives timed-out calls ([`super::link`]), and is reused by the next client of that member.
 //!
-//! Every call ends within its limit, connecting included. Once the cluster's level has been raised, a new connection
-//! begins with a question that every build answers, so that nothing is sent to a member whose build would skip what it does
-//! not know.
+//! Every call has a timeout, which includes connecting. Once the cluster's feature level has been raised, a new connection starts
+//! by requesting the peer's level, so that nothing is sent to a member whose build would skip the parts that it does not
+//! understand.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -36,15 +36,15 @@ use super::{Types, Vote};
 use crate::api::{KIND_REPLY, KIND_REQUEST, Request};
 use crate::state::MetaState;
 
-/// How long a member may take to store log entries. openraft's own limit is meant for heartbeats, which write nothing.
+/// The timeout for a member to store log entries. openraft's own timeout is meant for heartbeats, which write nothing.
 const APPEND_LIMIT: Duration = Duration::from_secs(2);
-/// Connections to one member that are kept for later clients.
+/// The maximum number of idle connections retained per member.
 const IDLE_MAX: usize = 3;
 
-/// Connections that no client uses now, by member. openraft makes a new client for each vote and each term.
+/// The idle connections, by member. openraft creates a new client for each vote and each term.
 type Idle = Arc<Mutex<BTreeMap<u64, Vec<Connection>>>>;
 
-/// Makes the peers' clients.
+/// The factory for the RPC clients of the other members.
 pub(super) struct Network {
     pub(super) id: u64,
     pub(super) directory: Directory,
@@ -54,9 +54,9 @@ pub(super) struct Network {
 
 /// A connection to a member.
 pub(super) enum Connection {
-    /// A handshake may take longer than a call. The next call finds it done.
+    /// The connection is being established in the background, because a handshake may outlast the call that started it.
     Opening(JoinHandle<Result<Link, String>>),
-    /// With the level of the member's build, once it has answered.
+    /// An open connection, with the member's feature level once it has replied.
     Open(Box<Link>, Option<Level>),
 }
 
@@ -83,25 +83,25 @@ impl RaftNetworkFactory<Types> for Network {
     }
 }
 
-/// One connection to one member.
+/// An RPC client for one member, with one connection.
 pub(super) struct Peer {
     from: u64,
     to: u64,
-    /// The address that was noted when it became a member.
+    /// The address stored in the Raft configuration when the peer became a member.
     noted: String,
-    /// Calls that reached nobody: each has the next one try another address.
+    /// The number of calls that failed to reach the peer. Each failure moves on to the next candidate address.
     failures: usize,
-    /// Where the last connection went.
+    /// The address of the last connection.
     addr: Option<SocketAddr>,
     directory: Directory,
-    /// For the cluster's id and level.
+    /// The state machine, from which the cluster's id and feature level are read.
     machine: Machine,
     levels: PeerLevels,
     connection: Option<Connection>,
-    /// The connection is an earlier client's, and may have broken while it was idle.
+    /// Whether the connection came from an earlier client, and so may have broken while idle.
     is_inherited: bool,
     idle: Idle,
-    /// The last refusal, which is logged once.
+    /// The reason for the last rejection, stored so that it is logged only once.
     refused: Option<String>,
 }
 
@@ -116,18 +116,18 @@ impl Drop for Peer {
     }
 }
 
-/// Why a call gave no answer.
+/// The reason why an RPC got no reply.
 enum Failure {
-    /// No process answers: openraft waits before the next try.
+    /// The peer is unreachable; openraft backs off before retrying.
     Unreachable(String),
     /// The connection broke.
     Broken(String),
-    /// The limit passed.
+    /// The call timed out.
     Late,
 }
 
 impl Peer {
-    /// Sends `body` (after `bulk`, in pieces) and waits for the answer, all within `limit`.
+    /// Sends `bulk` in parts, then `body`, and waits for the reply, all within `limit`.
     async fn call<A: DeserializeOwned>(
         &mut self,
         kind: u8,
@@ -165,7 +165,7 @@ impl Peer {
             }
             Err(refusal) => {
                 self.failures += 1;
-                // Another member may answer at this address.
+                // Drop the connection, because a different member may be listening at this address.
                 self.connection = None;
                 let reason = refusal.to_string();
                 if refusal != Refusal::Starting && self.refused.as_ref() != Some(&reason) {
@@ -198,7 +198,7 @@ impl Peer {
         let reply = link.exchange(kind, payload, bulk).await.map_err(Failure::Broken)?;
         if reply.kind != KIND_RAFT_REPLY {
             return Err(Failure::Broken(format!(
-                "an answer of kind {} to request {}",
+                "unexpected reply of kind {} to request {}",
                 reply.kind, reply.request
             )));
         }
@@ -207,7 +207,7 @@ impl Peer {
         Ok(reply.payload.to_vec())
     }
 
-    /// Opens a connection unless there is one that works. Cancel-safe.
+    /// Opens a connection unless a working one exists. Cancel-safe.
     async fn connect(&mut self) -> Result<(), Failure> {
         if matches!(&self.connection, Some(Connection::Open(link, _)) if link.is_stalled()) {
             self.connection = None;
@@ -215,7 +215,7 @@ impl Peer {
         if self.connection.is_none() {
             let addresses = self.directory.addresses(self.to, Some(&self.noted));
             let Some(addr) = addresses.get(self.failures % addresses.len().max(1)).copied() else {
-                return Err(Failure::Unreachable(format!("\"{}\" is no address of a member", self.noted)));
+                return Err(Failure::Unreachable(format!("\"{}\" is not a valid member address", self.noted)));
             };
             self.connection = Some(Connection::Opening(tokio::spawn(async move {
                 let stream = inside::connect_within(addr, STALLED).await;
@@ -242,12 +242,12 @@ impl Peer {
     }
 }
 
-/// Asks what a member's build knows.
+/// Requests a member's feature level.
 async fn ask_level(link: &mut Link, from: u64) -> Result<Level, String> {
     let hello = serde_json::to_vec(&Request::Hello { from }).map_err(|error| error.to_string())?;
     let reply = link.exchange(KIND_REQUEST, &hello, &[]).await?;
     if reply.kind != KIND_REPLY {
-        return Err(format!("an answer of kind {} to a question for its level", reply.kind));
+        return Err(format!("unexpected reply of kind {} to a feature level request", reply.kind));
     }
     Ok(reply.level)
 }

@@ -1,4 +1,5 @@
-//! A member's file: opened and checked before anything else, so that a damaged or foreign one is refused early.
+//! Opens and validates a member's storage file before anything else starts, so that a damaged file or another member's file is
+//! rejected early.
 
 use std::io;
 use std::path::Path;
@@ -13,7 +14,7 @@ use crate::api::StateCopy;
 use crate::state::MetaState;
 use crate::{MetaError, Result};
 
-/// Log, vote and state of one member. Clones share them.
+/// The Raft log, vote and state machine of one member. Clones share state.
 #[derive(Clone)]
 pub(crate) struct Store {
     pub(super) disk: Disk,
@@ -22,7 +23,7 @@ pub(crate) struct Store {
 }
 
 impl Store {
-    /// Opens the file at `path` for member `id`; refuses damage, another layout and another member's file.
+    /// Opens the file at `path` for member `id`. Rejects a damaged file, an unknown format, and another member's file.
     pub(crate) async fn open(path: &Path, id: u64) -> Result<Store> {
         Store::over(Disk::open(path).map_err(MetaError::fatal)?, id).await
     }
@@ -61,39 +62,40 @@ impl Store {
         Ok(Store { disk, log, machine })
     }
 
-    /// Whether this member ever took part in a group.
+    /// Whether this member has ever participated in a Raft group.
     pub(crate) fn has_history(&self) -> bool {
         self.log.has_history()
     }
 
-    /// The log index up to which the log was removed, where the newest snapshot ends before that: then no start gets over what
-    /// is missing. The first build could store an older snapshot over a newer one.
+    /// Returns the purged log index if the newest snapshot ends before it, which leaves a hole that prevents startup. The first
+    /// build could cause this by storing an older snapshot over a newer one.
     pub(crate) fn gap(&self) -> Option<u64> {
         let purged = self.log.purged();
         (*self.machine.progress().borrow() < purged).then_some(purged)
     }
 
-    /// This member's state, for another one that lacks it.
+    /// Returns a copy of this member's state, for another member that has lost its own.
     pub(crate) fn copy_state(&self) -> Result<StateCopy> {
         self.machine.copy().map_err(MetaError::unavailable)
     }
 
-    /// Whether a copy is of the cluster that this member's own state is of.
+    /// Whether `copy` belongs to the same cluster as this member's state.
     pub(crate) fn is_of_this_cluster(&self, copy: &StateCopy) -> bool {
         self.read(|state| state.cluster.is_none() || state.cluster == copy.state.cluster)
     }
 
-    /// Closes a gap with another member's state, which must not end before it. What this member voted for and confirmed stays.
+    /// Repairs a gap by installing another member's state, which must reach at least the end of the gap. This member's vote and
+    /// acknowledged entries are preserved.
     pub(crate) async fn take_state(&self, copy: StateCopy) -> Result<()> {
         self.machine.clone().take(copy).await.map_err(MetaError::fatal)
     }
 
-    /// Reads the state as this member has it; may be behind the group's. `read` must be short.
+    /// Runs `read` on this member's local state, which may lag behind the group's. `read` must be quick.
     pub(crate) fn read<T>(&self, read: impl FnOnce(&MetaState) -> T) -> T {
         self.machine.read(read)
     }
 
-    /// Wakes on every applied entry.
+    /// Returns a watch channel that is notified of every applied entry.
     pub(crate) fn progress(&self) -> watch::Receiver<u64> {
         self.machine.progress()
     }

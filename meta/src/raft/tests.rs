@@ -1,4 +1,4 @@
-//! The store under openraft's own suite, under restarts, damage and a failing disk.
+//! Tests the Raft store with openraft's own suite, and across restarts, corruption and disk failures.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -36,7 +36,7 @@ fn entry(term: u64, index: u64) -> Entry {
 }
 
 async fn store(dir: &TempDir) -> Store {
-    // The thread that writes closes the file a moment after its last user.
+    // Retry, because the writer thread closes the file shortly after its last user drops it.
     for _ in 0..500 {
         match Store::open(&dir.path().join("meta.redb"), 1).await {
             Err(MetaError::Fatal { reason }) if reason.contains("already open") => {
@@ -133,9 +133,9 @@ async fn a_snapshot_built_beside_installing_a_newer_one_does_not_replace_it() {
     assert_eq!(machine.applied_state().await.unwrap().0, Some(id(1, 9)));
 }
 
-/// What the member of commit 3bb25bb had in its file, one value a line: table, key, payload.
+/// The storage file of a member built from commit 3bb25bb, with one value per line: table, key, payload.
 const FIRST_BUILD: &str = include_str!("../../tests/first-build/store.txt");
-/// And the state that it had made of it.
+/// The state that the same build derived from that file.
 const FIRST_BUILD_STATE: &str = include_str!("../../tests/first-build/state.json");
 
 #[tokio::test]
@@ -172,7 +172,7 @@ async fn the_file_of_the_first_build_opens_whole() {
         FIRST_BUILD_STATE.trim_end(),
         "and that build could go on with it"
     );
-    // Nothing in it needs a newer build, so that one may have it back.
+    // Nothing in the file needs a newer build, so the first build can still open it.
     assert_eq!(disk.fact::<u32>("format").unwrap(), Some(1));
 }
 
@@ -208,7 +208,7 @@ async fn a_file_says_which_build_it_needs() {
     assert!(matches!(newer, Err(MetaError::Fatal { reason }) if reason.contains("use a newer one")));
 }
 
-/// Leaves a member's file as the first build could: the log was purged behind a snapshot that is not there.
+/// Reproduces a bug of the first build: the log is purged up to a snapshot that is missing from the file.
 pub(crate) async fn lose_state(path: &Path) {
     let disk = loop {
         match Disk::open(path) {
@@ -229,7 +229,7 @@ pub(crate) async fn lose_state(path: &Path) {
     }
 }
 
-/// Changes the file behind the store's back.
+/// Modifies the log table directly, bypassing the store.
 fn tamper(dir: &TempDir, change: impl FnOnce(&mut redb::Table<'_, u64, &[u8]>)) {
     let db = loop {
         match redb::Database::open(dir.path().join("meta.redb")) {
@@ -300,7 +300,7 @@ async fn another_members_file_is_refused() {
     );
 }
 
-/// Memory whose flushes fail once told to, or take their time.
+/// An in-memory backend whose flushes can be made to fail or to be slow.
 #[derive(Debug, Default)]
 struct Faulty {
     memory: redb::backends::InMemoryBackend,
@@ -330,7 +330,7 @@ impl StorageBackend for Faulty {
     }
 }
 
-/// An empty store on a disk whose flushes take so long.
+/// Returns an empty store on a disk where each flush takes `flush`.
 pub(crate) async fn slow_store(id: u64, flush: Duration) -> Store {
     Store::over(Disk::over(Faulty { flush, ..Faulty::default() }).unwrap(), id).await.unwrap()
 }

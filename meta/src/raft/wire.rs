@@ -1,54 +1,55 @@
-//! Frames between members: kind by RPC, payload [`Envelope`] as JSON; the answer is `Result<reply, Refusal>` as JSON.
+//! The frames of Raft RPCs between members. The frame kind identifies the RPC, and the payload is an [`Envelope`] in JSON. The
+//! reply is `Result<reply, Refusal>` in JSON.
 //!
-//! The envelope says who speaks to whom in which cluster. A port that was given to another cluster's member, or to
-//! another member, gets a refusal instead of foreign votes and entries.
+//! The envelope names the sender, the recipient and the cluster. If a port now belongs to another member or another cluster, that
+//! process rejects the RPC instead of accepting foreign votes and entries.
 
 use serde::{Deserialize, Serialize};
 use sextant_redo::ClusterId;
 
 use super::{SnapshotMeta, Vote};
 
-/// AppendEntries.
+/// The frame kind of an AppendEntries RPC.
 pub(super) const APPEND: u8 = 16;
-/// RequestVote.
+/// The frame kind of a RequestVote RPC.
 pub(super) const VOTE: u8 = 17;
-/// Pre-Vote.
+/// The frame kind of a Pre-Vote RPC.
 pub(super) const PRE_VOTE: u8 = 18;
-/// TransferLeader.
+/// The frame kind of a TransferLeader RPC.
 pub(super) const TRANSFER: u8 = 19;
-/// A piece of a snapshot's bytes; has no answer. Pieces of one connection are put together.
+/// The frame kind of one part of a snapshot. It has no reply; the parts on a connection are concatenated.
 pub(super) const SNAPSHOT_PART: u8 = 20;
-/// The end of a snapshot: its meaning, and the length of what came before.
+/// The frame kind that ends a snapshot, with its metadata and the total length of its parts.
 pub(super) const SNAPSHOT: u8 = 21;
-/// The answer to any of them.
+/// The frame kind of the reply to any Raft RPC.
 pub(crate) const KIND_RAFT_REPLY: u8 = 32;
 
-/// Bytes of one snapshot piece.
+/// The size of one snapshot part.
 pub(super) const SNAPSHOT_PART_BYTES: usize = 1 << 20;
-/// Largest snapshot accepted from a peer, in bytes: a 128 TiB volume's placement is a tenth of it.
+/// The maximum size in bytes of a snapshot from a peer. The placement of a 128 TiB volume takes a tenth of this.
 pub(crate) const SNAPSHOT_MAX: usize = 256 << 20;
 
-/// Whether `kind` is an RPC of a peer.
+/// Whether `kind` is the frame kind of a Raft RPC.
 pub(crate) fn is_rpc(kind: u8) -> bool {
     matches!(kind, APPEND | VOTE | PRE_VOTE | TRANSFER | SNAPSHOT)
 }
 
-/// Whether the payload belongs to the snapshot being received on this connection.
+/// Whether `kind` is the frame kind of a snapshot part.
 pub(crate) fn is_snapshot_part(kind: u8) -> bool {
     kind == SNAPSHOT_PART
 }
 
-/// Who speaks to whom.
+/// A Raft RPC with its sender, recipient and cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Envelope<T> {
     pub(super) from: u64,
     pub(super) to: u64,
-    /// The sender's cluster, once it knows it.
+    /// The sender's cluster, if the sender knows it yet.
     pub(super) cluster: Option<ClusterId>,
     pub(super) body: T,
 }
 
-/// What a snapshot is.
+/// The final message of a snapshot transfer: the sender's vote, the snapshot's metadata, and its size.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct SnapshotEnd {
     pub(super) vote: Vote,
@@ -56,7 +57,7 @@ pub(super) struct SnapshotEnd {
     pub(super) bytes: usize,
 }
 
-/// Why an RPC was not handed to Raft.
+/// The reason why a member rejected an RPC.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub(super) enum Refusal {
     #[error("it belongs to cluster {ours}, and the sender to {theirs}")]

@@ -1,4 +1,5 @@
-//! Engines that want a volume attend here: their requests hang until one of them is granted it ([`crate::promotion`] decides which).
+//! Serves the long-poll requests of candidate writers, until one of them is granted the volume ([`crate::promotion`] decides
+//! which).
 
 use std::time::Duration;
 
@@ -14,18 +15,19 @@ use crate::raft::Group;
 use crate::state::{Applied, Command, Known};
 use crate::{Attended, Candidate, Grant, MetaError, Result, Standby, Switchover, WriterInfo};
 
-/// Who attends is answered after this time at the latest, so that a silent leader is noticed.
+/// The maximum time that a long poll is held open, so that the candidate notices an unresponsive leader.
 const HANG: Duration = Duration::from_millis(500);
 
-/// What a candidate's request does next.
+/// The next action of a candidate's long-poll request.
 enum Step<'a> {
-    /// Asks the group for the volume; the lease that is over, or `None` if it is its own.
+    /// Propose a grant. Holds the ended lease, or `None` if the candidate already holds the lease.
     Take(Option<Free<'a>>),
     Wait(Duration),
     TellAnew,
 }
 
-/// A candidate while its request hangs. When that ends without an answer, so does the candidacy: its connection is gone.
+/// A guard for a candidate's open long poll. If it is dropped without a reply, the connection is gone and the candidate is
+/// removed.
 struct Here<'a> {
     member: &'a Member,
     volume: VolumeId,
@@ -47,7 +49,7 @@ impl Drop for Here<'_> {
         if self.is_answered {
             self.member.promotions().answered(self.volume, self.instance, self.word, now);
         } else if self.member.promotions().left(self.volume, self.instance, self.word) {
-            // Clients are led elsewhere at once, also while it ends what runs there.
+            // Remove the standby immediately, so that clients are routed elsewhere even while the engine is still shutting down.
             self.member.presence().waits_no_longer(self.volume, self.instance);
         }
         self.member.attending.notify_waiters();
@@ -55,7 +57,7 @@ impl Drop for Here<'_> {
 }
 
 impl Member {
-    /// Keeps the request of a candidate until there is something to say.
+    /// Holds a candidate's long-poll request until there is something to report.
     pub(super) async fn attend(&self, group: &Group, candidate: Candidate, level: Level) -> Result<Reply> {
         let Candidate { volume: id, instance, advertise, http, epoch: known, standing } = candidate;
         if standing.tier > TIER_MAX {
@@ -73,14 +75,14 @@ impl Member {
         let word = self.promotions().attends(id, &writer.instance, standing, self.now());
         self.attending.notify_waiters();
         let here = Here { member: self, volume: id, instance: &writer.instance, word, is_answered: false };
-        // True while no moment has passed since a quorum confirmed that this member leads.
+        // True if this request has not waited since a quorum last confirmed this member's leadership.
         let mut is_confirmed = true;
         loop {
             let changed = self.attending.notified();
             tokio::pin!(changed);
             changed.as_mut().enable();
             if !group.leadership().leads {
-                // It says who does.
+                // If this member is no longer the leader, the barrier fails with a redirect to the new leader.
                 term = group.read_barrier().await?;
             }
             let (epoch, writes, holds) = self.volume_state(id, |volume| {
@@ -139,7 +141,7 @@ impl Member {
         }
     }
 
-    /// Asks the group for the epoch behind `expected`. `None` when another one was faster.
+    /// Proposes granting `writer` the epoch after `expected`. Returns `None` if another engine was granted it first.
     pub(super) async fn take(
         &self,
         group: &Group,
@@ -171,7 +173,8 @@ impl Member {
         }
     }
 
-    /// What was about to follow that epoch since `at` came to nothing, unless it may still come: then the epoch is not renewed.
+    /// Cancels the pending grant recorded at `at` after its proposal failed. If the proposal may still commit, the grant stays
+    /// pending and the old lease is not renewed.
     pub(super) fn grants_nothing(&self, (id, expected): Known, at: Moment, error: &MetaError) {
         let may_come = matches!(error, MetaError::Unavailable { .. } | MetaError::NotLeader { .. });
         let goes_on = self.volume_state(id, |volume| volume.epoch == expected).unwrap_or(false);
@@ -180,13 +183,13 @@ impl Member {
         }
     }
 
-    /// Shows an engine that waits for a volume.
+    /// Records an engine as a standby of the volume, so that it appears in the cluster view.
     pub(super) fn note_standby(&self, volume: VolumeId, engine: &WriterInfo, tier: Option<u8>) {
         let WriterInfo { instance, advertise, http, .. } = engine.clone();
         self.presence().waits(Standby { volume, instance, advertise, http, tier }, self.now());
     }
 
-    /// Plans a switchover, and has the writer told at its next renewal.
+    /// Plans a switchover. The writer is notified at its next lease renewal.
     pub(super) async fn switch_over(
         &self,
         group: &Group,
@@ -226,13 +229,13 @@ impl Member {
         }
         if !dry_run {
             self.promotions().wishes(id, (epoch, &to), force, now);
-            tracing::info!(volume = %id, from, to, force, "a switchover was asked for");
+            tracing::info!(volume = %id, from, to, force, "switchover requested");
         }
         Ok(Reply::Switchover(Switchover { from, to, epoch }))
     }
 
-    /// The instance that the holder of `epoch` is to hand over to, as far as its build understands. Refused when it was asked for
-    /// long enough: its lease is to lapse.
+    /// Returns the instance to which the holder of `epoch` should hand over, if its build supports that. Fails once a forced
+    /// switchover is overdue, so that the lease expires.
     pub(super) fn wished(&self, id: VolumeId, epoch: VolumeEpoch, level: Level) -> Result<Option<String>> {
         match self.promotions().wish(id, epoch, self.now()) {
             Wish::Force(name) => Err(MetaError::refused(format!(

@@ -1,4 +1,5 @@
-//! The audit trail at the leader: it begins, takes what other processes have noticed, and notes what operators have the group do.
+//! The leader's side of the audit trail: starting the trail, storing records from other processes, and recording administrative
+//! requests.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -12,7 +13,7 @@ use crate::region::{RegionChange, Upstream};
 use crate::state::{AuditClass, AuditRecord, Command};
 use crate::{MemberChange, MetaError, Result, process};
 
-/// What an operator wants, in a few words and in full.
+/// An administrative action for the audit trail: a short name and a full description.
 pub(super) type Verb = (&'static str, String);
 
 fn of_region(follows: &Upstream) -> String {
@@ -20,7 +21,8 @@ fn of_region(follows: &Upstream) -> String {
 }
 
 impl Member {
-    /// Makes the first record, as soon as no older build can come back. From then on others are taken.
+    /// Writes the first audit record once a rollback to an older build is no longer expected. Other records are accepted only
+    /// after that.
     pub(super) async fn begin_audit(&self, group: &Group, settled: &mut Settled) {
         if self.store.read(|state| !state.audit.is_empty())
             || !settled.may_use(Feature::Audit, group, self.now())
@@ -33,7 +35,7 @@ impl Member {
         }
     }
 
-    /// Keeps what another process has noticed.
+    /// Stores audit records sent by another process.
     pub(super) async fn audited(&self, group: &Group, records: Vec<AuditRecord>) -> Result<Reply> {
         group.read_barrier().await?;
         if self.store.read(|state| state.audit.is_empty()) {
@@ -45,7 +47,7 @@ impl Member {
         group.propose(Command::Audit { records }).await.map(|_| Reply::Done)
     }
 
-    /// What of a request belongs into the trail.
+    /// Describes a request for the audit trail, or returns `None` if it is not an audited action.
     pub(super) fn verb(&self, request: &Request) -> Option<Verb> {
         let name = |id: &VolumeId| {
             let name = self.volume_state(*id, |volume| volume.name.clone());
@@ -78,7 +80,7 @@ impl Member {
                     let bound = rpo_ms.map_or_else(|| "none".to_owned(), |ms| format!("{ms} ms"));
                     ("bound loss", format!("volume {}: {bound}", name(volume)))
                 }
-                // What engines say on the way.
+                // Engines send these as progress reports; they are not operator actions.
                 RegionChange::Begins { .. } | RegionChange::Leave { .. } => return None,
             },
             Request::ExchangeNames { a, b } => {
@@ -117,7 +119,7 @@ impl Member {
         })
     }
 
-    /// Notes what came of a verb. One that has to be asked for again is noted then.
+    /// Records the outcome of an administrative action. If the client must retry, the retry is recorded instead.
     pub(super) async fn note_verb(
         &self,
         verb: Verb,
@@ -137,7 +139,7 @@ impl Member {
             return;
         }
         if let Err(error) = group.propose(Command::Audit { records: vec![record] }).await {
-            tracing::warn!(%error, "an operator's verb is in this log, and not in the group's audit trail");
+            tracing::warn!(%error, "could not add an operator action to the audit trail; it is recorded only in this log");
         }
     }
 

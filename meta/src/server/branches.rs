@@ -1,4 +1,4 @@
-//! Branches at the leader.
+//! The leader's handlers for creating branches and swapping volume names.
 
 use sextant_redo::{Feature, Geometry, Segments};
 
@@ -43,7 +43,7 @@ impl Member {
         self.adopt(group, Feature::Branches.level()).await?;
         let now = self.now();
         {
-            // The leases of both writers run on from here at most, which whoever wants a volume next waits for.
+            // Restart both writers' leases from now, so that the next writer of each volume waits for them to expire.
             let mut leases = self.leases();
             leases.lead(term, now);
             for (volume, epoch) in [a, b] {

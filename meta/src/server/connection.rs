@@ -1,6 +1,6 @@
-//! One port for clients and peers: frames in, answers out, everything bounded.
+//! Connection handling for the single port that serves clients and peers, with limits on connections, requests and time.
 //!
-//! Bytes that are no frame end their connection with one log line and touch nothing else.
+//! Input that is not a valid frame closes its connection with one log line, and has no other effect.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,18 +21,18 @@ use crate::metrics::METRICS;
 use crate::raft::{COMMAND_MAX, KIND_RAFT_REPLY, SNAPSHOT_MAX, is_rpc, is_snapshot_part, starting};
 use crate::{MetaError, Result};
 
-/// Connections served at a time; more are closed at once.
+/// The maximum number of open connections. Further connections are closed immediately.
 const CONNECTIONS_MAX: usize = 4096;
-/// Requests of one connection in work at a time; more wait in the socket.
+/// The maximum number of concurrent requests per connection. Further requests wait in the socket.
 const IN_WORK_MAX: usize = 64;
-/// A silent connection is closed after this long.
+/// The time after which an idle connection is closed.
 const IDLE: Duration = Duration::from_secs(300);
-/// A peer that does not take its answer within this time is gone.
+/// The timeout for writing a reply, after which the peer is considered gone.
 const WRITE_LIMIT: Duration = Duration::from_secs(10);
-/// What one request may take.
+/// The timeout for processing one request.
 const ANSWER_LIMIT: Duration = Duration::from_secs(30);
 
-/// Serves the port for ever.
+/// Accepts and serves connections forever.
 pub(super) async fn accept(listener: TcpListener, member: Arc<Member>) {
     let mut connections = JoinSet::new();
     let mut acceptor = Acceptor::new(listener);
@@ -61,19 +61,19 @@ struct Connection {
     peer: SocketAddr,
     reader: FrameReader<ReadHalf>,
     writer: WriteHalf,
-    /// Answers being made: frame kind, request, payload.
+    /// The requests in progress. Each yields the reply's frame kind, request id and payload.
     in_work: JoinSet<(u8, u64, Vec<u8>)>,
-    /// Pieces of the snapshot being received.
+    /// The parts of the snapshot that is being received.
     bulk: Vec<u8>,
 }
 
-/// Why a connection ends.
+/// The reason why a connection ended.
 enum End {
-    /// In order.
+    /// The connection was closed normally.
     Closed,
-    /// The other side, or the network, failed.
+    /// The peer or the network failed.
     Lost(String),
-    /// The other side does not speak the protocol.
+    /// The peer violated the protocol.
     Garbage(String),
 }
 
@@ -133,7 +133,7 @@ impl Connection {
         }
     }
 
-    /// Starts work on a frame.
+    /// Starts processing a received frame.
     fn dispatch(&mut self, frame: Frame) -> Result<(), End> {
         let Frame { kind, level, request, payload } = frame;
         let member = Arc::clone(&self.member);
@@ -187,9 +187,9 @@ impl Connection {
     }
 }
 
-/// A statement waited for this answer.
+/// Logs how long a request took that a SQL statement was waiting for.
 fn tell(statement: StatementId, payload: &[u8], time: Duration) {
-    // Requests begin with their name.
+    // The first JSON string in a request is its name.
     let name = payload.split(|byte| *byte == b'"').nth(1).unwrap_or_default();
     let (request, ms) = (String::from_utf8_lossy(name), time.as_millis() as u64);
     if time >= LONG {
@@ -211,6 +211,6 @@ async fn client(member: &Member, caller: Caller, payload: &[u8]) -> Vec<u8> {
         }
     };
     let answer = if caller.level.knows(Feature::HeavyLoad) { answer.map(Reply::packed) } else { answer };
-    // Plain data with string keys; an empty payload, which no client takes for an answer, is the worst outcome.
+    // Serialization cannot fail for these plain types with string keys. At worst the payload is empty, which no client accepts.
     serde_json::to_vec(&answer).unwrap_or_default()
 }

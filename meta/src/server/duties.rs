@@ -1,5 +1,5 @@
-//! The leader's own work: it names the cluster once, starts the leases of its term, shows and records who lives, replaces lost storage
-//! nodes, and has metadata members come and go.
+//! The leader's background work: it generates the cluster ID once, starts the leases of its term, publishes and records liveness,
+//! replaces dead storage nodes, and carries out metadata membership changes.
 
 use std::fs::File;
 use std::io::Read;
@@ -17,13 +17,13 @@ use crate::raft::Group;
 use crate::replacement;
 use crate::state::Command;
 
-/// How often gauges are refreshed when nothing happens.
+/// The interval at which the leader's loop runs, and refreshes the gauges, if leadership does not change.
 const REFRESH: Duration = Duration::from_millis(500);
 
-/// Pause before the cluster is named again after a failure: every process waits for the name.
+/// The delay before retrying to commit the cluster ID. It is short because every process waits for that ID.
 const NAME_AGAIN: Duration = Duration::from_millis(20);
 
-/// Follows leadership and does a leader's work while this member leads. Never returns.
+/// Runs forever: tracks leadership changes, and performs the leader's work while this member leads.
 pub(super) async fn follow_leadership(member: &Member, group: &Group) {
     let mut led = None;
     let mut was_cut_off = false;
@@ -52,7 +52,8 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
             }
             was_cut_off = cut_off.is_some();
         }
-        // A leader whom no quorum answers takes no heartbeats: it can say nothing of anybody, and begins anew once it can.
+        // A leader without a quorum accepts no heartbeats, so it cannot judge liveness. Its observation period restarts when the
+        // quorum returns.
         listens = listens.or_else(|| Some(member.now())).filter(|_| now.confirmed);
         METRICS.leader.set(i64::from(now.confirmed));
         METRICS.term.set(i64::try_from(now.term).unwrap_or(i64::MAX));
@@ -81,7 +82,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
     }
 }
 
-/// Draws the cluster's id. Should two leaders draw one, the first in the log counts.
+/// Generates and proposes the cluster's ID. If two leaders propose one, the first in the log wins.
 async fn name_cluster(group: &Group) {
     let cluster = match random() {
         Ok(random) => ClusterId(random),
@@ -93,7 +94,7 @@ async fn name_cluster(group: &Group) {
     }
 }
 
-/// Begins and reverts replacements of storage nodes that were silent for long, as heard since this member leads.
+/// Begins and reverts automatic replacements of storage nodes, based on how long they have been silent since `since`.
 async fn replace_lost(member: &Member, group: &Group, since: Moment) {
     let after = match member.replace_after_s.load(Ordering::Relaxed) {
         0 => return,
@@ -105,7 +106,7 @@ async fn replace_lost(member: &Member, group: &Group, since: Moment) {
         let what = step.to_string();
         match group.propose(step.clone()).await {
             Ok(_) => {
-                tracing::warn!(what, step = ?step, "a storage node's silence changes a protection group")
+                tracing::warn!(what, step = ?step, "automatic replacement step applied to a protection group")
             }
             Err(error) => tracing::debug!(what, %error, "a replacement could not be decided now"),
         }

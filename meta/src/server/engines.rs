@@ -1,4 +1,4 @@
-//! Which engines a volume has, for those who lead clients to them: a request hangs until another one writes.
+//! Serves the long poll with which routers learn a volume's engines. The request is held until the writer changes.
 
 use std::time::Duration;
 
@@ -10,11 +10,11 @@ use crate::api::Reply;
 use crate::raft::Group;
 use crate::{Engines, MetaError, Result};
 
-/// It is answered after this time at the latest, so that a silent leader is noticed and replicas that come are heard of.
+/// The maximum time that a long poll is held open, so that the caller notices an unresponsive leader and learns of new replicas.
 const HANG: Duration = Duration::from_millis(500);
 
 impl Member {
-    /// The engines of the volume `name`, once the newest epoch is above `known`.
+    /// Returns the engines of volume `name`, as soon as its epoch is above `known` or the long poll times out.
     pub(super) async fn engines(
         &self,
         group: &Group,

@@ -1,8 +1,8 @@
-//! The leader records what changes in the cluster.
+//! The leader's recording of cluster events.
 //!
-//! The first record needs every member to know records, and afterwards no member can go back to an older build. So a group that
-//! was made by this build begins at once, and any other only when all its members have run new builds for [`SETTLED`]: until
-//! then an upgrade can be taken back.
+//! The first event requires every member to support events, and afterwards no member can be downgraded to an older build. A group
+//! created by this build therefore starts recording immediately. Any other group starts only when all members have run new builds
+//! for [`SETTLED`], so that an upgrade can be rolled back until then.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -14,25 +14,25 @@ use crate::lease::Moment;
 use crate::raft::Group;
 use crate::state::{Change, Command};
 
-/// See the module.
+/// How long all members must have supported a feature before it is used automatically, which rules out a downgrade.
 const SETTLED: Duration = Duration::from_secs(3600);
 
-/// When something may be used that no member of an older build can read.
+/// Decides when the leader may start using a feature that members of an older build cannot read.
 #[derive(Debug, Default)]
 pub(super) struct Settled {
-    /// This member has named the cluster: there was no older build in it.
+    /// Whether this member created the cluster, in which case it never contained an older build.
     is_new_cluster: bool,
-    /// Since when every member is known to know it.
+    /// The time since which every member is known to support the feature.
     known_since: Option<Moment>,
 }
 
 impl Settled {
-    /// This member names the cluster.
+    /// Records that this member is creating the cluster.
     pub(super) fn begin(&mut self) {
         self.is_new_cluster = true;
     }
 
-    /// Whether an older build will hardly come back.
+    /// Whether `feature` may be used, because a downgrade to an older build is no longer expected.
     pub(super) fn may_use(&mut self, feature: Feature, group: &Group, now: Moment) -> bool {
         if group.members_know(feature.level()).is_err() {
             self.known_since = None;
@@ -43,14 +43,14 @@ impl Settled {
     }
 }
 
-/// Records what changes.
+/// Records changes of the cluster's state as events.
 #[derive(Debug, Default)]
 pub(super) struct Recorder {
     pub(super) settled: Settled,
 }
 
 impl Recorder {
-    /// Records what is not as it was recorded last, at a leader of `term` that listens since `since`.
+    /// Records every fact that differs from its last recorded value. `since` is when this leader started observing in `term`.
     pub(super) async fn record(&mut self, member: &Member, group: &Group, term: u64, since: Moment) {
         if member.store.read(|state| state.history.is_empty())
             && !self.settled.may_use(Feature::History, group, member.now())
@@ -69,13 +69,13 @@ impl Recorder {
         match group.propose(Command::Record { after, at_ms, changes: changes.clone() }).await {
             Ok(_) => changes.iter().for_each(tell),
             Err(error) => {
-                tracing::debug!(%error, "events could not be recorded now; they are at the next look")
+                tracing::debug!(%error, "could not record events; will retry")
             }
         }
     }
 }
 
-/// One line in the leader's log for each event.
+/// Logs an event on the leader.
 fn tell(Change { subject, now }: &Change) {
     match now.as_deref().unwrap_or("gone") {
         now if now.contains("silent") => tracing::warn!("{subject}: {now}"),

@@ -1,5 +1,5 @@
-//! The cluster's level (`sextant_redo::level`) at the leader: raised on request once every process knows it, and the door that
-//! keeps older builds out afterwards.
+//! The leader's handling of the cluster's feature level (`sextant_redo::level`): it raises the level on request once every process
+//! supports it, and rejects older builds afterwards.
 
 use sextant_redo::Level;
 
@@ -10,7 +10,7 @@ use crate::state::Command;
 use crate::{MetaError, Result};
 
 impl Member {
-    /// Raises the cluster's level to `level`, unless some process does not know it.
+    /// Raises the cluster's feature level to `level`, unless some process does not support it.
     pub(super) async fn adopt(&self, group: &Group, level: Level) -> Result<Reply> {
         group.read_barrier().await?;
         let used = self.store.read(|state| state.level);
@@ -30,8 +30,8 @@ impl Member {
         Ok(Reply::Level(level))
     }
 
-    /// Refuses a process that is to store or write and does not know what the cluster uses; others, such as `sextant status`
-    /// of an older build, only ask. To be called behind a read barrier: the level may be known here only then.
+    /// Rejects a storage node or writer whose build is below the cluster's feature level. Read-only clients, such as an older
+    /// `sextant status`, are not checked. Call this after a read barrier, because only then is the local level current.
     pub(super) fn admit(&self, who: &str, level: Level) -> Result<()> {
         let used = self.store.read(|state| state.level);
         self.presence().admit(who, level, used, self.now())

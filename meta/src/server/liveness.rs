@@ -1,4 +1,4 @@
-//! Passes evidence that a writer lives to the cores that decide on a failover ([`crate::overload`]).
+//! Passes evidence that a writer is alive to the cores that decide on a failover ([`crate::overload`]).
 
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ use crate::raft::Group;
 use crate::{MetaError, Result};
 
 impl Member {
-    /// Counts a renewal when it arrives: a quorum that is slow to confirm it is not the writer's fault. A lease may always last longer
-    /// than its holder was told.
+    /// Counts a renewal on arrival, before the read barrier, because a slow quorum is not the writer's fault. This is safe: a
+    /// lease may always last longer than its holder was told.
     pub(super) fn renewal_arrives(&self, group: &Group, id: VolumeId, instance: &str, epoch: VolumeEpoch) {
         let (leadership, now) = (group.leadership(), self.now());
         let known = self.volume_state(id, |volume| {
@@ -65,7 +65,8 @@ impl Member {
         Ok(Reply::ReportAgain { after_ms: u64::try_from(again.as_millis()).unwrap_or(u64::MAX) })
     }
 
-    /// Keeps this member's own lateness from being blamed on the writer of `epoch`. To be called before a failover is decided.
+    /// Delays a failover from the writer of `epoch` while this member itself is running late. Call this before deciding on a
+    /// failover.
     pub(super) fn excuse_writer(
         &self,
         (leases, promotions): (&Leases, &mut Promotions),

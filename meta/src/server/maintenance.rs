@@ -1,4 +1,4 @@
-//! Storage nodes under maintenance at the leader: until their time is over, their silence replaces nothing.
+//! The leader's handling of maintenance windows. A storage node is not replaced during its window, even if it is silent.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -11,17 +11,17 @@ use crate::replacement::Heard;
 use crate::state::Command;
 use crate::{MetaError, Result};
 
-/// Longest time: whoever needs more gives the node's copies away.
+/// The maximum length of a maintenance window. For a longer absence, the node should be drained.
 const LONGEST: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// This host's clock, in milliseconds since 1970 (UTC).
+/// Returns this host's wall-clock time as Unix time in milliseconds.
 pub(super) fn clock_ms() -> u64 {
     let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(at.as_millis()).unwrap_or(u64::MAX)
 }
 
 impl Member {
-    /// Begins or ends maintenance.
+    /// Starts a node's maintenance window, or ends it if `for_s` is `None`.
     pub(super) async fn maintain(&self, group: &Group, node: NodeId, for_s: Option<u64>) -> Result<Reply> {
         if for_s.is_some_and(|for_s| for_s > LONGEST.as_secs()) {
             return Err(MetaError::refused(format!(
@@ -34,12 +34,12 @@ impl Member {
         group.propose(Command::PauseNode { node, until_ms }).await.map(|_| Reply::Done)
     }
 
-    /// How long a node's maintenance goes on, in seconds.
+    /// Returns the remaining seconds of a maintenance window, or `None` if it has ended.
     pub(super) fn maintenance_left(until_ms: u64) -> Option<u64> {
         until_ms.checked_sub(clock_ms()).filter(|left| *left > 0).map(|left| left.div_ceil(1000))
     }
 
-    /// The nodes that are heard, without the silence of those under maintenance.
+    /// Removes the nodes under maintenance from the silent nodes in `heard`, so that they are not replaced.
     pub(super) fn without_maintenance(&self, mut heard: Heard) -> Heard {
         self.store.read(|state| {
             let under =
@@ -49,7 +49,7 @@ impl Member {
         heard
     }
 
-    /// Ends what is over.
+    /// Ends the maintenance windows that have expired.
     pub(super) async fn end_maintenance(&self, group: &Group) {
         let over =
             |(node, until): (&NodeId, &u64)| Member::maintenance_left(*until).is_none().then_some(*node);

@@ -1,5 +1,5 @@
-//! Members of the metadata group come and go at the leader: what an operator wants is checked and put on record, and then done step by
-//! step ([`crate::regroup`]). Also what a member does when it is reached at another address, or was removed.
+//! The leader's handling of metadata membership changes: an operator's request is validated, recorded, and then carried out step
+//! by step ([`crate::regroup`]). Also covers how a member reports a new address and learns that it was removed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -14,13 +14,13 @@ use crate::regroup::{self, Step, may_fail, votes_after};
 use crate::state::{Command, was_removed};
 use crate::{MemberChange, MembersPlan, MetaError, Result};
 
-/// How long a member that is to join may take to say who it is.
+/// The timeout for a joining member to identify itself.
 const ANSWER: Duration = Duration::from_secs(2);
-/// How often a member that nobody reaches asks whether it was removed.
+/// The interval at which an isolated member checks whether it was removed.
 const ASK_AGAIN: Duration = Duration::from_secs(2);
 
 impl Member {
-    /// The members and where they are, as this one knows; as configured until it takes part in a group.
+    /// Returns the members' addresses as known locally. Until this member is part of a group, they come from the configuration.
     pub(super) fn peers(&self) -> BTreeMap<u64, SocketAddr> {
         let members = self.group.get().map(Group::members).unwrap_or_default();
         match members.is_empty() {
@@ -29,12 +29,12 @@ impl Member {
         }
     }
 
-    /// A member knows best where it is itself.
+    /// Returns this member's configured address if `id` is this member, and `addr` otherwise.
     fn own_or(&self, id: u64, addr: SocketAddr) -> SocketAddr {
         if id == self.config.id { self.own_entry() } else { addr }
     }
 
-    /// Checks a change of the members, and puts it on record unless it is a dry run.
+    /// Validates a membership change, and records it unless it is a dry run.
     pub(super) async fn change_members(
         &self,
         group: &Group,
@@ -56,7 +56,7 @@ impl Member {
         Ok(Reply::Members(plan))
     }
 
-    /// Which data folder the process at `addr` has, if it can join as member `id`.
+    /// Checks that the process at `addr` can join as member `id`, and returns the UUID of its data folder.
     async fn ask_who_joins(&self, id: u64, addr: SocketAddr) -> Result<String> {
         let refused = |why: String| Err(MetaError::refused(format!("{why}; nothing was changed")));
         let Hello { id: theirs, cluster, uuid, .. } =
@@ -88,7 +88,7 @@ impl Member {
         }
     }
 
-    /// Takes the next step towards the members that are wanted.
+    /// Performs the next step of a pending membership change.
     pub(super) async fn regroup(&self, group: &Group) {
         let grouped = group.grouped();
         let Some(step) = self.store.read(|state| regroup::next(&state.roster, &grouped)) else { return };
@@ -107,13 +107,13 @@ impl Member {
         }
     }
 
-    /// Tells the group where this member is, where others look for it elsewhere.
+    /// Reports this member's address to the group, if other members have a different address on record.
     pub(super) async fn tell_address(&self) {
         let own = self.own_entry();
         let others: BTreeSet<SocketAddr> =
             self.peers().into_iter().filter(|(id, _)| *id != self.config.id).map(|(_, addr)| addr).collect();
         let told = self.ask(others).await;
-        // What reaches this member on its own host alone is no news to others.
+        // Do not announce an unspecified address, or a loopback address in place of a routable one.
         let is_news = |addr: SocketAddr| {
             addr != own && !own.ip().is_unspecified() && (addr.ip().is_loopback() || !own.ip().is_loopback())
         };
@@ -129,7 +129,7 @@ impl Member {
         }
     }
 
-    /// Waits until this member is told that it was removed.
+    /// Waits until this member learns that it was removed from the group.
     pub(super) async fn removed(&self) -> MetaError {
         loop {
             tokio::time::sleep(ASK_AGAIN).await;
@@ -145,7 +145,7 @@ impl Member {
         }
     }
 
-    /// Refuses to go on where somebody says that this member was removed.
+    /// Fails if any peer reports that this member was removed.
     pub(super) fn check_stays(&self, told: &[(SocketAddr, Hello)]) -> Result<()> {
         match told.iter().any(|(_, hello)| hello.you_left) {
             true => Err(MetaError::fatal(was_removed(self.config.id))),
@@ -154,7 +154,7 @@ impl Member {
     }
 }
 
-/// What the change means; refused where the group would stand still, or knows nothing of that member.
+/// Computes the effect of a membership change. Fails if the group would lose its quorum, or if the member to remove is unknown.
 fn plan(
     members: &BTreeMap<u64, RaftMember>,
     grouped: &regroup::Grouped,
@@ -172,7 +172,7 @@ fn plan(
     let before = &grouped.voters;
     let after = votes_after(before, new, old);
     let mut alive = grouped.alive.clone();
-    // It is asked before anything is changed.
+    // The new member counts as alive, because it is contacted before anything changes.
     alive.extend(new);
     let silent: Vec<u64> = before.union(&after).filter(|id| !alive.contains(id)).copied().collect();
     let Some(may_fail_after) = may_fail(&after, &alive) else {

@@ -1,4 +1,4 @@
-//! Storage nodes at the leader: registering, and saying that they live.
+//! The leader's handlers for storage node registration and heartbeats.
 
 use std::net::SocketAddr;
 
@@ -12,7 +12,7 @@ use crate::state::{Applied, Command, MetaState, NodeRecord};
 use crate::{MetaError, Result};
 
 impl Member {
-    /// Takes a storage node in, or lets a known one move to another address.
+    /// Registers a new storage node, or updates the address of a known one.
     pub(super) async fn register(
         &self,
         group: &Group,
@@ -42,8 +42,8 @@ impl Member {
         }
     }
 
-    /// Only a leader that heard from a quorum lately may take heartbeats: a cut-off one would make nodes believe that
-    /// they are seen.
+    /// Handles a storage node's heartbeat. Only a leader that recently heard from a quorum accepts it, because a partitioned
+    /// leader would make nodes believe that the cluster sees them.
     pub(super) async fn heartbeat(
         &self,
         group: &Group,
@@ -58,7 +58,7 @@ impl Member {
         }
         let known = || self.store.read(|state| state.nodes.contains_key(&node));
         if !now.confirmed || !known() {
-            // Also brings this state up to date, before a node is told that it is not registered.
+            // The barrier also brings the local state up to date, before a node is told that it is not registered.
             group.read_barrier().await?;
         }
         let rival = self.store.read(|state| {

@@ -1,4 +1,4 @@
-//! What the leader hears of the processes of the cluster, for /metrics and for the history.
+//! Collects the leader's observations of the cluster's processes, for /metrics and for the event history.
 
 use std::collections::BTreeMap;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -12,7 +12,7 @@ use crate::metrics::METRICS;
 use crate::raft::Group;
 use crate::state::{MetaState, NodeRecord, VolumeRecord};
 
-/// Who lives, at a leader of `term` that listens since `since`.
+/// Returns the liveness of all processes, as seen by a leader of `term` that has been observing since `since`.
 pub(super) fn hearing(member: &Member, group: &Group, term: u64, since: Moment) -> Hearing {
     let now = member.now();
     let listened = now.saturating_sub(since);
@@ -43,7 +43,7 @@ pub(super) fn hearing(member: &Member, group: &Group, term: u64, since: Moment) 
     }
 }
 
-/// Shows on /metrics who lives, at a leader that listens since `since`; nothing where this member does not lead.
+/// Updates the liveness gauges on /metrics. `since` is when this leader started observing; `None` (not the leader) clears them.
 pub(super) fn show(member: &Member, group: &Group, since: Option<Moment>) {
     let Some(since) = since else { return show_nothing() };
     let hearing = hearing(member, group, 0, since);
@@ -100,7 +100,7 @@ fn show_volumes(state: &MetaState, hearing: &Hearing) {
     }));
 }
 
-/// What is not known yet counts as living: a new leader must not wake anybody.
+/// Converts liveness to a gauge value. Unknown counts as alive, so that a leader change does not trigger alerts.
 fn up(life: Life) -> i64 {
     i64::from(life != Some(false))
 }

@@ -1,8 +1,8 @@
-//! Whether the group finds this member where it looks for it.
+//! Checks that this member is the process that answers at its advertised address.
 //!
-//! Members reach each other at the addresses in `peers`. Another process may answer there: then this folder is a copy, and two
-//! processes with one member's votes can undo committed changes, so the second one does not start. If none answers, this member
-//! is cut off although it hears others, and says so.
+//! Members reach each other at the addresses in `peers`. If another process answers there as this member, this data folder is a
+//! copy. Two processes with one member's votes can undo committed changes, so the second one refuses to start. If no process
+//! answers, the others cannot reach this member even though it can reach them, and it logs a warning.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -18,14 +18,14 @@ use crate::api::Hello;
 use crate::lease::Moment;
 use crate::{MetaError, Result};
 
-/// How long a start waits for an answer at each of these addresses.
+/// The timeout for each address probe at startup.
 const ANSWER: Duration = Duration::from_millis(500);
-/// A member that no other has reached for so long is cut off: leaders speak ten times a second.
+/// A member counts as isolated if no other member has contacted it for this long. A leader sends ten heartbeats a second.
 const CUT_OFF: Duration = Duration::from_secs(3);
 
 impl Member {
-    /// Refuses to start beside a process that runs as this member already. Asks at the address of this member's own entry in
-    /// `peers`, and where the others' entries say that it is.
+    /// Fails if another process is already running as this member. Probes this member's own address in `peers`, and the addresses
+    /// that the other members have for it.
     pub(super) async fn refuse_second(&self) -> Result<()> {
         let (id, own) = (self.config.id, self.own_entry());
         self.looks_for_itself.store(true, Ordering::Relaxed);
@@ -38,7 +38,7 @@ impl Member {
         Ok(())
     }
 
-    /// Whether this process answers at its own entry.
+    /// Returns whether this process answers at its own address in `peers`. Fails if a different process answers.
     async fn find_itself(&self, id: u64, own: SocketAddr) -> Result<bool> {
         let others = self.config.peers.iter().filter(|(peer, _)| **peer != id).map(|(_, addr)| *addr);
         let told = self.ask(others.collect()).await;
@@ -63,7 +63,7 @@ impl Member {
         Ok(is_found)
     }
 
-    /// Says in this member's log, too, that a second one was started.
+    /// Logs a warning in the running member if a probe shows that a second process was started under its id.
     pub(super) fn note_second(&self, from: u64, caller: SocketAddr) {
         if from == self.config.id && !self.looks_for_itself.load(Ordering::Relaxed) {
             tracing::warn!(%caller, "another process was started as this member, with a copy of its data folder or its id; it is \
@@ -71,7 +71,7 @@ impl Member {
         }
     }
 
-    /// Who answers at each of these addresses.
+    /// Sends a `Hello` to each address concurrently, and returns the replies.
     pub(super) async fn ask(&self, addresses: BTreeSet<SocketAddr>) -> Vec<(SocketAddr, Hello)> {
         let mut asking = JoinSet::new();
         for addr in addresses {
@@ -86,12 +86,12 @@ impl Member {
         self.config.peers.get(&self.config.id).copied().unwrap_or(self.config.listen)
     }
 
-    /// Notes that another member spoke to this one.
+    /// Records that another member has contacted this one.
     pub(super) fn reached(&self) {
         *self.reached.lock().unwrap_or_else(PoisonError::into_inner) = self.now();
     }
 
-    /// Why this member takes no part in the group although it runs, if that is so.
+    /// Returns the reason why this member is running but not participating in the group, if that is so.
     pub(super) fn cut_off(&self, leads: bool) -> Option<String> {
         let last: Moment = *self.reached.lock().unwrap_or_else(PoisonError::into_inner);
         let silence = self.now().saturating_sub(last);

@@ -1,4 +1,4 @@
-//! Volumes that follow others in other regions, at the leader.
+//! The leader's handlers for cross-region replication.
 
 use sextant_redo::{Feature, Geometry, Segments, VolumeId};
 

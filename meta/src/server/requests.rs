@@ -1,4 +1,4 @@
-//! Clients' requests at the leader. What fences waits for ReadIndex first; what changes goes through the log.
+//! Handles client requests at the leader. Reads used for fencing wait for ReadIndex, and changes go through the Raft log.
 
 use sextant_redo::{Feature, Level, VolumeEpoch, VolumeId};
 
@@ -10,11 +10,11 @@ use crate::raft::Group;
 use crate::state::{Applied, Command, MetaState, NodeRecord, VolumeRecord};
 use crate::{Grant, MetaError, Result, VolumeInfo, WriterInfo};
 
-/// Grants that may overtake one acquire before it gives up.
+/// How many times a request retries after losing a race against a concurrent grant.
 const GRANT_RACES_MAX: usize = 4;
 
 impl Member {
-    /// Answers one request, and notes what belongs into the audit trail.
+    /// Handles one request, and records it in the audit trail if it is an administrative action.
     pub(super) async fn answer(&self, request: Request, caller: Caller) -> Result<Reply> {
         let (who, request) = match request {
             Request::By { who, request } => (Some(who), *request),
@@ -45,7 +45,7 @@ impl Member {
             }
             Request::Heartbeat { node, process } => self.heartbeat(group, node, (process, level)).await,
             Request::CreateVolume { name, geometry, segments } => {
-                // Every standby asks this every few seconds.
+                // Every standby sends this request every few seconds, so answer it without a log entry if the volume exists.
                 group.read_barrier().await?;
                 if let Some(known) =
                     self.store.read(|state| state.volume_named(&name).map(|id| state.volume_info(id)))
@@ -141,7 +141,7 @@ impl Member {
             }
             Request::MembersKnown { volume, epoch, pg, membership } => {
                 group.read_barrier().await?;
-                // Older builds are locked out only for something.
+                // Raise the feature level, which locks out older builds, only if there is something to clear.
                 if self.store.read(|state| state.group((volume, pg)).map(|group| !group.left.is_empty()))? {
                     self.adopt(group, Feature::MembersKnown.level()).await?;
                     group.propose(Command::MembersKnown { volume, epoch, pg, membership }).await?;
@@ -218,12 +218,13 @@ impl Member {
                 group.read_barrier().await?;
                 Ok(Reply::AuditTrail(self.store.read(|state| state.audit.records())))
             }
-            Request::By { .. } => Err(MetaError::refused("a request for somebody who asks for somebody")),
+            Request::By { .. } => Err(MetaError::refused("a request on behalf of an operator cannot be nested")),
         }
     }
 
-    /// Grants the next epoch to an engine that asks without attending, unless another's lease runs or a better one attends. The
-    /// command compares the epoch that the decision was made on, so a grant that came in between is seen and decided upon anew.
+    /// Grants the next epoch to an engine that does not long-poll, unless another engine holds the lease or a better candidate is
+    /// waiting. The command compares the epoch on which the decision was based, so a concurrent grant is detected and the decision
+    /// is repeated.
     async fn acquire(&self, group: &Group, id: VolumeId, writer: WriterInfo, level: Level) -> Result<Grant> {
         for _ in 0..GRANT_RACES_MAX {
             let term = group.read_barrier().await?;
@@ -244,7 +245,7 @@ impl Member {
         Err(MetaError::unavailable("other instances were granted the volume again and again meanwhile"))
     }
 
-    /// The lease that is over, if it is `name`'s turn; `None` if it holds the lease itself.
+    /// Returns the ended lease if `name` is next in line, or `None` if `name` already holds the lease.
     fn ask_for_turn<'a>(
         &self,
         term: u64,
@@ -274,7 +275,7 @@ impl Member {
     ) -> Result<Reply> {
         let holds = |writer: &WriterInfo| writer.epoch == epoch && writer.instance == instance;
         if self.volume_state(volume, |volume| volume.writer.as_ref().is_some_and(holds)).unwrap_or(false) {
-            // Noted first: whoever sees that the volume is free must know for whom.
+            // Record the successor before the release commits, so that no candidate sees a free volume without it.
             self.promotions().gives_back(volume, (epoch, &instance), successor.as_deref(), self.now());
         }
         let released = group.propose(Command::Release { volume, instance, epoch }).await;
@@ -282,7 +283,7 @@ impl Member {
         released.map(|_| Reply::Done)
     }
 
-    /// Drops the volume unless a lease runs. As with a grant, the command compares the epoch.
+    /// Drops the volume unless its lease is running. As with a grant, the command compares the epoch.
     async fn drop_volume(&self, group: &Group, id: VolumeId) -> Result<Reply> {
         for _ in 0..GRANT_RACES_MAX {
             let term = group.read_barrier().await?;
@@ -328,7 +329,8 @@ impl Member {
         Grant { epoch: volume.epoch, lease_ms: self.config.lease_ms, volume }
     }
 
-    /// Memory only, after a read barrier. A lapsed lease is renewed, too, unless another instance was granted the volume.
+    /// Renews a lease in memory only, after a read barrier. An expired lease is renewed too, unless another instance was granted
+    /// the volume.
     async fn renew(
         &self,
         group: &Group,
@@ -372,5 +374,5 @@ pub(super) fn volume(applied: Applied) -> Result<Reply> {
 }
 
 pub(super) fn unexpected(applied: &Applied) -> MetaError {
-    MetaError::refused(format!("the state machine answered something else than was asked: {applied:?}"))
+    MetaError::refused(format!("unexpected result from the state machine: {applied:?}"))
 }

@@ -1,4 +1,4 @@
-//! Which nodes new copies go to, at the leader.
+//! The leader's choice of storage nodes for new segments.
 
 use std::collections::BTreeSet;
 
@@ -9,31 +9,31 @@ use crate::room::{self, Place, Room};
 use crate::state::Command;
 
 impl Member {
-    /// A storage node has said how full it is.
+    /// Records the disk usage that a storage node reported.
     pub(super) fn note_room(&self, node: NodeId, room: Room) {
         self.presence().has_room(node, room);
     }
 
-    /// All nodes, the best of each zone first.
+    /// Returns all nodes ranked for placement, best first within each zone.
     pub(super) fn places(&self) -> Vec<Place> {
         let (alive, rooms) = (self.alive(), self.presence().rooms());
         self.store.read(|state| room::rank(state, &alive, &rooms))
     }
 
-    /// The living nodes among which a new group of `volume` is placed.
+    /// Returns the live nodes on which to place a new protection group of `volume`.
     pub(super) fn best_nodes(&self, volume: VolumeId) -> BTreeSet<NodeId> {
         let places = self.places();
         self.store.read(|state| room::best(&places, |node| state.may_hold(volume, node)))
     }
 
-    /// The same for a new volume, which may be kept on nodes that encrypt.
+    /// Returns the live nodes on which to place a new volume; only encrypting nodes if `encrypted` is set.
     pub(super) fn best_nodes_for_new(&self, encrypted: bool) -> BTreeSet<NodeId> {
         let places = self.places();
         self.store
             .read(|state| room::best(&places, |node| !encrypted || state.encryption.nodes.contains(&node)))
     }
 
-    /// The same for a branch, which may also be made while a zone is down.
+    /// Like `best_nodes_for_new`, but for a branch, which may be created while a zone is down.
     pub(super) fn best_nodes_for_branch(&self, encrypted: bool) -> BTreeSet<NodeId> {
         let places = self.places();
         self.store.read(|state| {
@@ -41,13 +41,13 @@ impl Member {
         })
     }
 
-    /// The living nodes among which the successor of `old` is chosen.
+    /// Returns the live nodes from which the replacement for `old` is chosen.
     pub(super) fn best_successor(&self, at: (VolumeId, PgId), old: NodeId) -> BTreeSet<NodeId> {
         let places = self.places();
         self.store.read(|state| room::best_successor(state, &places, at, old))
     }
 
-    /// A step of the leader's own, with the best successor.
+    /// Narrows the candidates of an automatic `BeginReplacement` to the best node. Other commands are returned unchanged.
     pub(super) fn with_best_successor(&self, step: Command) -> Command {
         match step {
             Command::BeginReplacement { volume, pg, membership, old, automatic, .. } => {

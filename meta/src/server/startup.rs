@@ -1,4 +1,4 @@
-//! How a member comes to life, and when it refuses to.
+//! The startup sequence of a metadata member, and the checks that can make it refuse to start.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,12 +11,12 @@ use crate::api::Hello;
 use crate::raft::{Group, Store};
 use crate::{MetaError, Result};
 
-/// Pause between two rounds of asking peers.
+/// The delay between rounds of contacting the peers.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
-/// Rounds between two log lines about who is missing.
+/// The number of rounds between log messages about what the member is waiting for.
 const SAY_EVERY: u32 = 50;
 
-/// Checks that the folder and what is in it belong together, to this member, and to one cluster.
+/// Checks that the data folder and its contents belong together, to this member, and to one cluster.
 pub(super) fn check_folder(dir: &mut DataDir, store: &Store, id: u64) -> Result<()> {
     let bound = dir.identity().cluster;
     if let Some(cluster) = bound.or_else(|| store.read(|state| state.cluster)) {
@@ -32,7 +32,7 @@ pub(super) fn check_folder(dir: &mut DataDir, store: &Store, id: u64) -> Result<
     Ok(())
 }
 
-/// Joins or forms the group and takes part until it cannot go on.
+/// Joins or forms the Raft group, and runs the member until it fails.
 pub(super) async fn take_part(member: &Member, dir: &mut DataDir) -> Result<()> {
     member.refuse_second().await?;
     if let Some(purged) = member.store.gap() {
@@ -55,7 +55,7 @@ pub(super) async fn take_part(member: &Member, dir: &mut DataDir) -> Result<()> 
     }
 }
 
-/// Fetches what this member's file lacks up to log entry `purged` from a member that has it.
+/// Repairs a gap in this member's file by fetching, from another member, a state that reaches log entry `purged`.
 async fn close_gap(member: &Member, purged: u64) -> Result<()> {
     let config = &member.config;
     let mut rounds: u32 = 0;
@@ -89,8 +89,9 @@ async fn close_gap(member: &Member, purged: u64) -> Result<()> {
     }
 }
 
-/// Waits until every peer has answered, or until the group says that this member has no vote to forget; refuses when one knows this
-/// member with another folder. Returns whether this member forms the group: no member has any history, and its id is the lowest.
+/// Runs the checks of a first start. Waits until every peer has replied, or until the group confirms that this member has never
+/// voted, and fails if a peer has a different folder on record for it. Returns whether this member should form the group, which it
+/// does if no member has Raft state and its id is the lowest.
 async fn first_start(member: &Member, dir: &DataDir) -> Result<bool> {
     let config = &member.config;
     let mut heard: BTreeMap<u64, Hello> = BTreeMap::new();
@@ -136,7 +137,7 @@ async fn first_start(member: &Member, dir: &DataDir) -> Result<bool> {
     Ok(fresh && config.peers.keys().next() == Some(&config.id))
 }
 
-/// Whether a majority of the group says that this member never voted: it joins, and need not wait for one that is lost.
+/// Whether a majority of the group confirms that this member has never voted. A joining member then need not wait for a dead peer.
 async fn has_no_vote(member: &Member) -> bool {
     let hasty = member.client.with_deadline(ASK_AGAIN * 10);
     hasty.cluster().await.is_ok_and(|view| {
@@ -145,7 +146,7 @@ async fn has_no_vote(member: &Member) -> bool {
     })
 }
 
-/// Who answers at a peer's address must be that peer.
+/// Checks that the process at a peer's address is that peer.
 fn check_peer(id: u64, hello: &Hello) -> Result<()> {
     if hello.id != id {
         return Err(MetaError::fatal(format!(
@@ -156,8 +157,8 @@ fn check_peer(id: u64, hello: &Hello) -> Result<()> {
     Ok(())
 }
 
-/// Waits for the cluster's id, binds the folder to it, checks that the peers are of the same cluster and puts the folder on
-/// record. Returns only an error.
+/// Waits for the cluster's id, binds the data folder to it, checks that the peers belong to the same cluster, and registers the
+/// folder with the group. Returns only on error.
 async fn join_cluster(member: &Member, dir: &mut DataDir) -> Result<()> {
     let mut progress = member.store.progress();
     let cluster = loop {
@@ -182,12 +183,12 @@ async fn join_cluster(member: &Member, dir: &mut DataDir) -> Result<()> {
     }
 }
 
-/// Refuses to go on in a group whose majority belongs to another cluster: the folder, or the addresses, are wrong.
+/// Fails if a majority of the members belongs to another cluster, which means that the folder or the addresses are wrong.
 async fn check_cluster(member: &Member, dir: &DataDir) -> Result<()> {
     let (config, peers) = (&member.config, member.peers());
     let mut waiting: Vec<u64> = peers.keys().copied().filter(|id| *id != config.id).collect();
     let mut foreign = BTreeMap::new();
-    // Those that answer in agreement are enough; waiting for the rest would only delay.
+    // A majority (including this member) that agrees is enough; waiting for the rest would only delay startup.
     let enough = peers.len() / 2;
     let mut agreeing = 0;
     while agreeing < enough && !waiting.is_empty() {

@@ -1,4 +1,4 @@
-//! Members over stores that a test makes.
+//! Tests of members that run on specially prepared stores.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -17,7 +17,7 @@ use crate::{MetaClient, MetaConfig};
 
 const LIMIT: Duration = Duration::from_secs(60);
 
-/// Three members on free ports.
+/// Returns the configurations of three members on free ports.
 fn configs(dir: &Path) -> Vec<MetaConfig> {
     let held: Vec<_> = (0..3).map(|_| std::net::TcpListener::bind("127.0.0.1:0").unwrap()).collect();
     let peers: BTreeMap<u64, SocketAddr> = (1..).zip(held.iter().map(|l| l.local_addr().unwrap())).collect();
@@ -34,8 +34,8 @@ fn configs(dir: &Path) -> Vec<MetaConfig> {
     peers.iter().map(config).collect()
 }
 
-/// A flush that takes longer than a heartbeat and than the limit of an RPC must not stop the group, nor make it elect
-/// without end: appends are sent again until the follower has flushed, and heartbeats do not wait for the disk.
+/// A flush that takes longer than both the heartbeat interval and the RPC timeout must not stop the group or cause endless
+/// elections. Appends are resent until the follower has flushed, and heartbeats do not wait for the disk.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn slow_disks_slow_the_group_down_and_no_more() {
     let dir = tempfile::tempdir().unwrap();
@@ -70,7 +70,7 @@ async fn slow_disks_slow_the_group_down_and_no_more() {
     members.abort_all();
 }
 
-/// A member that runs until told to stop.
+/// A running member that the test can stop.
 struct Running {
     stop: oneshot::Sender<()>,
     ended: JoinHandle<crate::Result<()>>,
@@ -110,7 +110,7 @@ async fn a_member_whose_state_ends_before_its_log_begins_takes_anothers() {
     lose_state(&last.data.join(super::FILE)).await;
     members.push(Running::start(last));
     timeout(LIMIT, has_all()).await.expect("it has the state again");
-    // And carries the group with one other.
+    // The repaired member can form a quorum with one other member.
     members.remove(0).stop().await;
     client.register_node("later", AzId(0), address, address, None).await.unwrap();
     assert_eq!(client.cluster().await.unwrap().nodes.len(), 6);

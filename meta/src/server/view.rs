@@ -1,4 +1,4 @@
-//! What the group knows: everything, from the leader; what one member sees, from that one.
+//! Builds the leader's view of the whole cluster, and a single member's local view.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -12,10 +12,10 @@ use crate::state::{NodeRecord, VolumeRecord};
 use crate::{ClusterView, MetaMember, NodeInfo, Result};
 
 impl Member {
-    /// What this member knows from its own disk and memory: not linearizable.
+    /// Returns this member's local view, which is not linearizable.
     pub(super) fn hello(&self, from: u64) -> Hello {
         let now = self.group.get().map(Group::leadership);
-        // Asked first: both read the state, too.
+        // Compute these before locking the state, because both read the state too.
         let (peers, problem) = (self.peers(), now.as_ref().and_then(|now| self.cut_off(now.leads)));
         self.store.read(|state| Hello {
             id: self.config.id,
@@ -39,7 +39,7 @@ impl Member {
         let (mut peers, members) = (self.peers(), group.members());
         let ms = |silence: Duration| u64::try_from(silence.as_millis()).unwrap_or(u64::MAX);
         self.store.read(|state| {
-            // Those that join are shown from the beginning.
+            // Include joining members even before Raft has added them.
             for id in state.roster.joining.keys() {
                 let told = state.roster.addresses.get(id).copied();
                 peers.extend(told.filter(|_| !peers.contains_key(id)).map(|addr| (*id, addr)));
@@ -61,7 +61,8 @@ impl Member {
                 addr,
                 uuid: state.members.get(&id).cloned(),
                 silent_ms: Some(ms(group.silence(id).min(now.saturating_sub(led)))),
-                // Until that is on record no other change is taken.
+                // A member counts as joining until the change is recorded as complete, since no other change is accepted before
+                // that.
                 joining: state.roster.joining.contains_key(&id)
                     || members.get(&id).is_none_or(|member| !member.votes),
                 leaving: state.roster.leaving.contains(&id)

@@ -1,7 +1,7 @@
-//! The audit trail: who changed what, and who was not let in. Bounded, and kept by the group.
+//! The audit trail: a bounded, replicated record of changes and of failed logins.
 //!
-//! What must hold: each class has room of its own, so that nobody pushes a change of a role out by failed logins; a record that is
-//! sent twice is kept once.
+//! Invariants: each class of records has its own capacity, so that failed logins cannot push out a role change; a record that is
+//! sent twice is stored once.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::IpAddr;
@@ -12,33 +12,33 @@ use sextant_redo::Feature;
 use super::{Applied, MetaState};
 use crate::Result;
 
-/// Records of a class that are kept; the oldest are forgotten.
+/// The number of records retained per class. The oldest are discarded first.
 pub(crate) const RECORDS_MAX: usize = 500;
-/// Characters of a text that are kept.
+/// The number of characters after which a text field is truncated.
 pub(crate) const TEXT_CHARS_MAX: usize = 1000;
 
-/// What a record is about.
+/// The category of an audit record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum AuditClass {
-    /// Clients that were not let in.
+    /// Rejected login attempts.
     Login,
-    /// Roles, memberships, rights, ownership, policies, and settings of roles and databases.
+    /// Changes to roles, memberships, privileges, ownership, policies, and settings of roles and databases.
     Role,
     /// Other statements that change the catalog.
     Ddl,
-    /// Files that a process has read again.
+    /// Reloads of configuration files.
     Config,
-    /// What an operator has told the cluster to do.
+    /// Administrative commands that an operator sent to the cluster.
     Admin,
 }
 
 impl AuditClass {
-    /// All of them.
+    /// All audit classes.
     pub const ALL: [AuditClass; 5] =
         [AuditClass::Login, AuditClass::Role, AuditClass::Ddl, AuditClass::Config, AuditClass::Admin];
 
-    /// As it is written in flags, files and logs.
+    /// Returns the class's name as used in flags, files and logs.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -51,41 +51,39 @@ impl AuditClass {
     }
 }
 
-/// Something that was done, or tried.
+/// An audit trail entry for an action that was performed or attempted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AuditRecord {
-    /// Counted from 1 by the group; 0 before it is kept.
+    /// The sequence number assigned by the metadata group, starting at 1; 0 until the record is stored.
     #[serde(default)]
     pub number: u64,
-    /// Drawn by who noticed it, so that a record that is sent twice is known again.
+    /// A random ID chosen by the reporting process, used to detect duplicates.
     pub id: u64,
-    /// When, by the clock of who noticed it: milliseconds since 1970 (UTC).
+    /// The time of the action by the reporting process's clock, as Unix time in milliseconds.
     pub at_ms: u64,
-    /// See [`AuditClass`].
     pub class: AuditClass,
-    /// The process that noticed it, such as `engine a`.
+    /// The reporting process, such as `engine a`.
     pub by: String,
-    /// Who did it: the user that logged in, or tried to; of an operator, what its program says.
+    /// The user who logged in or tried to. For an operator, this is the name that the client program reported.
     pub user: Option<String>,
-    /// The role whose rights counted, where that was another one.
+    /// The role whose privileges applied, if different from the user.
     pub role: Option<String>,
-    /// The database.
     pub database: Option<String>,
-    /// Where from.
+    /// The client's IP address.
     pub address: Option<IpAddr>,
-    /// What, in a few words: `ALTER ROLE`.
+    /// A short name of the action, such as `ALTER ROLE`.
     pub what: String,
-    /// The same in full, without passwords.
+    /// The full text of the action, with passwords removed.
     pub text: String,
-    /// What came of it: `committed`, or an error.
+    /// The outcome: `committed`, or an error message.
     pub outcome: String,
-    /// So many like this one, which is the last of them.
+    /// The number of similar actions that this record stands for. It describes the last of them.
     pub times: u64,
 }
 
 impl AuditRecord {
-    /// One line in the log of this process, under a target of its own.
+    /// Writes the record to this process's log, under the `audit` target.
     pub fn tell(&self) {
         let shown = |text: &Option<String>| text.clone().map(tracing::field::display);
         tracing::info!(
@@ -103,7 +101,7 @@ impl AuditRecord {
         );
     }
 
-    /// The record with texts of a length that the group keeps.
+    /// Truncates the record's text fields to the length that the metadata group stores.
     #[must_use]
     pub fn shortened(mut self) -> AuditRecord {
         let texts = [&mut self.by, &mut self.what, &mut self.text, &mut self.outcome];
@@ -118,23 +116,23 @@ impl AuditRecord {
     }
 }
 
-/// See the module.
+/// The audit trail as stored in the metadata state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Audit {
-    /// Records so far, forgotten ones too.
+    /// The total number of records, including discarded ones.
     pub count: u64,
-    /// The newest of each class, the oldest of them first.
+    /// The most recent records of each class, oldest first.
     pub kept: BTreeMap<AuditClass, VecDeque<AuditRecord>>,
 }
 
 impl Audit {
-    /// True before the first record.
+    /// Whether no record has ever been stored.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.count == 0
     }
 
-    /// All that is kept, the oldest first.
+    /// Returns all retained records, oldest first.
     #[must_use]
     pub fn records(&self) -> Vec<AuditRecord> {
         let mut all: Vec<AuditRecord> = self.kept.values().flatten().cloned().collect();
@@ -144,7 +142,7 @@ impl Audit {
 }
 
 impl MetaState {
-    /// Keeps what is not kept yet.
+    /// Stores the records, skipping duplicates.
     pub(super) fn keep(&mut self, records: &[AuditRecord]) -> Result<Applied> {
         let Audit { count, kept } = &mut self.audit;
         for record in records {

@@ -1,11 +1,12 @@
-//! Volumes that begin as another one was, and the exchange of two volumes' names, by which such a volume takes another one's place.
+//! Branches (volumes that start as a copy of another volume), and the name swap by which a branch replaces another volume.
 //!
-//! What must hold:
-//! - an origin is set when the volume is made, and never changes but for what the writer of the newest epoch says: that the volume has
-//!   all pages itself;
-//! - an exchange names the newest epochs that it was decided on, so a grant in between wins. Both volumes get one new epoch above both:
-//!   their writers are fenced, and the newest epoch known of a *name* does not go back either;
-//! - the writers have not given their leases back. Until these are over nobody else is granted the volumes ([`VolumeRecord::holder`]).
+//! Invariants:
+//! - An origin is set when the volume is created. Its only later change is the current writer's report that the branch has copied
+//!   all pages.
+//! - A swap names the epochs on which it is based, so a concurrent grant wins. Both volumes get the same new epoch, above both old
+//!   ones. This fences their writers, and ensures that the epoch seen under a *name* never decreases.
+//! - The fenced writers have not released their leases, so no other engine is granted the volumes until the leases expire
+//!   ([`VolumeRecord::holder`]).
 
 use std::collections::BTreeSet;
 
@@ -15,27 +16,27 @@ use sextant_redo::{Copying, Geometry, NodeId, Segments, VolumeEpoch, VolumeId};
 use super::{Applied, MetaState, VolumeRecord, check_epoch};
 use crate::{MetaError, Origin, Result, VolumeInfo};
 
-/// Longest name of an archive, in bytes: a path or an address.
+/// The maximum length in bytes of an archive's path or address.
 const ARCHIVE_MAX: usize = 1000;
 
-/// A volume, and the newest epoch that somebody knows of it.
+/// A volume and the epoch that the caller believes to be its current one.
 pub(crate) type Known = (VolumeId, VolumeEpoch);
 
-/// The last time at which a volume exchanged names with another one.
+/// The record of a volume's most recent name swap.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Exchange {
-    /// The other one.
+    /// The volume with which the name was swapped.
     pub with: VolumeId,
-    /// This one's newest epoch before.
+    /// This volume's epoch before the swap.
     pub before: VolumeEpoch,
-    /// The epoch that both of them got.
+    /// The epoch that both volumes received.
     pub epoch: VolumeEpoch,
-    /// Who wrote this one, and was fenced.
+    /// The instance that was this volume's writer and was fenced by the swap.
     pub fenced: Option<String>,
 }
 
 impl VolumeRecord {
-    /// The instance whose lease keeps others from a grant: the writer, or the one that an exchange of names has fenced.
+    /// Returns the instance whose lease blocks other grants: the writer, or the former writer that a name swap has fenced.
     #[must_use]
     pub fn holder(&self) -> Option<&str> {
         let exchange = self.exchange.as_ref().filter(|exchange| exchange.epoch == self.epoch);
@@ -45,11 +46,12 @@ impl VolumeRecord {
 }
 
 impl MetaState {
-    /// The branch of that name and origin, if there is any volume of the name. Another one is refused.
+    /// Returns the existing branch with this name and origin, or `None` if the name is free. Fails if a different volume has the
+    /// name.
     pub(crate) fn branch_named(&self, name: &str, origin: &Origin) -> Result<Option<VolumeInfo>> {
         let Some(id) = self.volume_named(name) else { return Ok(None) };
         let known = self.volume_info(id)?;
-        // It may have all pages by now.
+        // The existing branch may have finished copying its pages since it was created.
         let is_asked = |theirs: &Origin| match theirs.copying {
             Copying::Done => *theirs == Origin { copying: Copying::Done, ..origin.clone() },
             _ => theirs == origin,
@@ -64,7 +66,7 @@ impl MetaState {
         )))
     }
 
-    /// Like [`MetaState::create_kept`], with an origin.
+    /// Like [`MetaState::create_kept`], but creates a branch of `origin`.
     pub(super) fn create_branch(
         &mut self,
         id: VolumeId,
@@ -87,7 +89,7 @@ impl MetaState {
         self.volume_info(id).map(Applied::Volume)
     }
 
-    /// The volume, if it has all pages itself; asked by the writer of that epoch.
+    /// Returns the volume if it no longer depends on an origin for any page. Fails unless `epoch` is current.
     pub(crate) fn without_origin(&self, (id, epoch): Known) -> Result<Option<VolumeInfo>> {
         let volume = self.volume(id)?;
         check_epoch(volume, epoch)?;
@@ -104,7 +106,7 @@ impl MetaState {
         self.volume_info(id).map(Applied::Volume)
     }
 
-    /// Whether just this exchange was the last one of both volumes.
+    /// Whether exactly this swap is the most recent one of both volumes, so that a repeated request has no effect.
     pub(crate) fn names_exchanged(&self, a: Known, b: Known) -> Result<bool> {
         let (one, other) = (self.volume(a.0)?, self.volume(b.0)?);
         let has = |volume: &VolumeRecord, before: VolumeEpoch, with: VolumeId| {
@@ -128,7 +130,7 @@ impl MetaState {
         let name = self.volume(a.0)?.name.clone();
         let other = std::mem::replace(&mut self.volume_mut(b.0)?.name, name);
         self.volume_mut(a.0)?.name = other;
-        // An engine that rests opens its volume by name.
+        // A paused engine reopens its volume by name, so its record moves with the name.
         let paused = self.volume_mut(a.0)?.paused.take();
         let paused = std::mem::replace(&mut self.volume_mut(b.0)?.paused, paused);
         self.volume_mut(a.0)?.paused = paused;

@@ -1,10 +1,10 @@
-//! Dropped volumes, and copies on nodes that left a protection group. Storage nodes ask about both and free the copies.
+//! Dropped volumes, and stale segments on nodes that left a protection group. Storage nodes poll for both and free the segments.
 //!
-//! What must hold:
-//! - dropping a volume names the newest epoch that it was decided on, so a grant in between wins;
-//! - a node is taken off a group's former members only when it reports, under the group's current membership epoch, that it
-//!   has no copy. It left under a lower epoch, so the report cannot be about a copy that it was given since;
-//! - a writer confirms its group's current members before a node that left under it may return.
+//! Invariants:
+//! - A drop names the epoch on which it is based, so a concurrent grant wins.
+//! - A node is removed from a group's former members only when it reports, under the group's current membership epoch, that it has
+//!   no segment. It left under a lower epoch, so the report cannot refer to a segment that it was assigned since.
+//! - A node that left under the current writer may return only after that writer has confirmed the group's current members.
 
 use sextant_redo::{MembershipEpoch, NodeId, PgId, VolumeEpoch, VolumeId};
 

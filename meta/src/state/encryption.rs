@@ -1,7 +1,7 @@
-//! Which storage nodes encrypt their disks, and which volumes lie on such alone.
+//! Tracks which storage nodes encrypt their disks, and which volumes are restricted to those nodes.
 //!
-//! What must hold: every member of a group of an encrypted volume, successors included, is a node that encrypts. A node that does never
-//! stops: its data folder is encrypted from its beginning on, and another folder is another node.
+//! Invariant: every member of an encrypted volume's groups, including successors, is a node that encrypts. A node never stops
+//! encrypting: its data folder is encrypted from creation, and a different folder is a different node.
 
 use std::collections::BTreeSet;
 
@@ -11,18 +11,18 @@ use sextant_redo::{Geometry, NodeId, Segments, VolumeId};
 use super::{Applied, MetaState};
 use crate::{MetaError, Result, VolumeInfo};
 
-/// See the module.
+/// The storage nodes that encrypt their disks, and the volumes restricted to them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Encryption {
-    /// Nodes that encrypt.
+    /// The storage nodes that encrypt their disks.
     pub nodes: BTreeSet<NodeId>,
-    /// Volumes whose copies lie on these alone.
+    /// The volumes whose segments may be placed only on `nodes`.
     pub volumes: BTreeSet<VolumeId>,
 }
 
 impl Encryption {
-    /// True when there is nothing of either; for serde.
+    /// Whether both sets are empty, so that serialization can omit them.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.nodes.is_empty() && self.volumes.is_empty()
@@ -38,7 +38,8 @@ impl MetaState {
         Ok(Applied::Done)
     }
 
-    /// The encrypted volume of that name, if there is any volume of it. One that is not encrypted is refused: whoever asks relies on it.
+    /// Returns the encrypted volume with this name, or `None` if the name is free. Fails if the volume is not encrypted, because
+    /// the caller relies on encryption.
     pub(crate) fn encrypted_volume(&self, name: &str) -> Result<Option<VolumeInfo>> {
         let Some(id) = self.volume_named(name) else { return Ok(None) };
         if self.encryption.volumes.contains(&id) {
@@ -50,7 +51,7 @@ impl MetaState {
         )))
     }
 
-    /// Like [`MetaState::create_volume`], on nodes that encrypt.
+    /// Like [`MetaState::create_volume`], but on nodes that encrypt.
     pub(super) fn create_encrypted(
         &mut self,
         id: VolumeId,
@@ -64,7 +65,7 @@ impl MetaState {
         self.create_kept(id, name, (shape.0, shape.1, true), alive)
     }
 
-    /// Like [`MetaState::create_volume`]; on nodes that encrypt, if it is to be kept there.
+    /// Like [`MetaState::create_volume`], but restricted to nodes that encrypt if `encrypted` is set.
     pub(super) fn create_kept(
         &mut self,
         id: VolumeId,
@@ -80,7 +81,7 @@ impl MetaState {
         })
     }
 
-    /// Keeps a volume on nodes that encrypt from now on. Refused while a copy lies elsewhere.
+    /// Restricts a volume to nodes that encrypt. Fails while any of its segments is on another node.
     pub(super) fn encrypt_volume(&mut self, id: VolumeId) -> Result<Applied> {
         let members = self.volume(id)?.pgs.iter().flat_map(|pg| &pg.members).map(|member| member.node);
         let plain: BTreeSet<NodeId> = members.filter(|node| !self.encryption.nodes.contains(node)).collect();
@@ -96,7 +97,7 @@ impl MetaState {
         self.volume_info(id).map(Applied::Volume)
     }
 
-    /// Whether a copy of the volume may lie on the node.
+    /// Whether the volume's encryption requirement allows a segment on this node.
     pub(crate) fn may_hold(&self, volume: VolumeId, node: NodeId) -> bool {
         !self.encryption.volumes.contains(&volume) || self.encryption.nodes.contains(&node)
     }

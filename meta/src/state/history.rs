@@ -1,7 +1,7 @@
-//! What happened in the cluster: bounded, and kept by the group.
+//! The cluster's event history: bounded, and replicated by the metadata group.
 //!
-//! The leader compares what is so now ([`crate::facts`]) with what was last recorded here, and records the difference. So a new
-//! leader goes on where the last one stopped: nothing is recorded twice, and nothing is missed that lasts.
+//! The leader compares the current facts ([`crate::facts`]) with the last recorded ones, and records the differences. A new leader
+//! therefore continues where the previous one stopped: no event is recorded twice, and no lasting change is missed.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,55 +11,56 @@ use sextant_redo::Feature;
 use super::{Applied, MetaState};
 use crate::{MetaError, Result};
 
-/// Events that are kept; the oldest are forgotten.
+/// The number of events retained. The oldest are discarded first.
 pub(crate) const EVENTS_MAX: usize = 1000;
-/// Changes in one entry of the log, so that it fits a frame.
+/// The maximum number of changes per log entry, so that the entry fits in a frame.
 pub(crate) const CHANGES_MAX: usize = 64;
 
-/// See the module.
+/// The cluster's recent events, and the last recorded state of each subject.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct History {
-    /// Events so far, forgotten ones too.
+    /// The total number of events, including discarded ones.
     pub count: u64,
-    /// The newest, the oldest of them first.
+    /// The most recent events, oldest first.
     pub events: VecDeque<Event>,
-    /// What was last recorded of each subject.
+    /// The last recorded state of each subject.
     pub facts: BTreeMap<String, String>,
 }
 
-/// Something that changed.
+/// A recorded change in the state of a node, a volume or another part of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
-    /// Counted from 1.
+    /// The event's sequence number, starting at 1.
     pub number: u64,
-    /// When the leader noticed, by its clock: milliseconds since 1970 (UTC).
+    /// When the leader observed the change, as Unix time in milliseconds by its clock.
     pub at_ms: u64,
-    /// Of what, such as `storage node 5`.
+    /// What changed, such as `storage node 5`.
     pub subject: String,
-    /// What was so before; `None`: nothing was known of it.
+    /// The subject's previous state; `None` if it was unknown.
     pub was: Option<String>,
-    /// What is so now; `None`: it is gone.
+    /// The subject's new state; `None` if it no longer exists.
     pub now: Option<String>,
 }
 
-/// Something that is not as it was recorded last.
+/// A subject whose state differs from the last recorded one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Change {
-    /// See [`Event::subject`].
+    /// What changed, as in [`Event::subject`].
     pub subject: String,
-    /// See [`Event::now`].
+    /// The subject's new state; `None` if it no longer exists.
     pub now: Option<String>,
 }
 
 impl History {
-    /// True before the first event.
+    /// Whether no event has ever been recorded.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.count == 0
     }
 
-    /// What of `facts` is to be recorded now: at most [`CHANGES_MAX`] changes, the rest the next time.
+    /// Returns the differences between `facts` and the recorded state, at most [`CHANGES_MAX`] of them. A later call returns the
+    /// rest.
     #[must_use]
     pub fn changes(&self, facts: &BTreeMap<String, String>) -> Vec<Change> {
         let gone = self.facts.keys().filter(|subject| !facts.contains_key(*subject));
@@ -71,7 +72,7 @@ impl History {
 }
 
 impl MetaState {
-    /// Records changes that were found behind event `after`.
+    /// Records changes as events. Fails unless the event count still equals `after`.
     pub(super) fn record(&mut self, after: u64, at_ms: u64, changes: &[Change]) -> Result<Applied> {
         let history = &mut self.history;
         if history.count != after {
@@ -104,7 +105,7 @@ mod tests {
         of.iter().map(|(subject, now)| ((*subject).to_owned(), (*now).to_owned())).collect()
     }
 
-    /// Records as the leader does; how many changes there were.
+    /// Records the facts as the leader would, and returns the number of changes.
     fn record(state: &mut MetaState, at_ms: u64, now: &[(&str, &str)]) -> usize {
         let changes = state.history.changes(&facts(now));
         let found = changes.len();

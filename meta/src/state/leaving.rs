@@ -1,9 +1,9 @@
-//! Storage nodes that an operator gives up: first they get no new copies, and once they have none they are forgotten.
+//! Decommissioning of storage nodes: a node is first drained, so that it gets no new segments, and is removed once it has none.
 //!
-//! What must hold:
-//! - a node is forgotten only when it is a member of no protection group;
-//! - its data folder never joins again: it would be another node then, with copies that were given away long ago;
-//! - a volume that must grow can always do so: a node that is being drained gets a new group where its zone has no other.
+//! Invariants:
+//! - A node is removed only when it is not a member of any protection group.
+//! - A removed node's data folder can never rejoin, since it would appear as a new node with long-obsolete segments.
+//! - A volume can always grow: a draining node still gets a new group if its zone has no other node.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,21 +13,21 @@ use sextant_redo::{Feature, NodeId};
 use super::{Applied, MetaState, NodeRecord};
 use crate::{MetaError, Result};
 
-/// Copies that an error names.
+/// The maximum number of segments listed in an error message.
 const NAMED: usize = 5;
 
-/// See the module.
+/// The storage nodes that are draining or were removed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Leaving {
-    /// Nodes that get no new copies.
+    /// The nodes that get no new segments.
     pub draining: BTreeSet<NodeId>,
-    /// Nodes that were forgotten, with the identities of their data folders.
+    /// The removed nodes, with the UUIDs of their data folders.
     pub removed: BTreeMap<NodeId, String>,
 }
 
 impl Leaving {
-    /// True when there is no such node; for serde.
+    /// Whether no node is draining or removed, so that serialization can omit this value.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.draining.is_empty() && self.removed.is_empty()
@@ -35,7 +35,7 @@ impl Leaving {
 }
 
 impl MetaState {
-    /// A storage node by id. One that was removed is told so, and stops.
+    /// Looks up a storage node by id. For a removed node, the error tells it to stop.
     pub(crate) fn node(&self, node: NodeId) -> Result<&NodeRecord> {
         self.nodes.get(&node).ok_or_else(|| match self.leaving.removed.contains_key(&node) {
             true => was_removed(node),
@@ -43,7 +43,7 @@ impl MetaState {
         })
     }
 
-    /// Refuses the data folder of a node that was removed.
+    /// Rejects the data folder of a removed node.
     pub(super) fn check_not_removed(&self, uuid: &str) -> Result<()> {
         match self.leaving.removed.iter().find(|(_, removed)| *removed == uuid) {
             Some((node, _)) => Err(was_removed(*node)),

@@ -1,6 +1,6 @@
-//! Storage nodes that are away for a while because somebody works on their host: their copies stay where they are.
+//! Maintenance windows of storage nodes, during which their segments are not replaced.
 //!
-//! What must hold: it ends by itself. A node that never comes back is replaced like any other, only later.
+//! Invariant: every window expires. A node that never returns is replaced like any other, only later.
 
 use sextant_redo::{Feature, NodeId};
 
@@ -8,7 +8,8 @@ use super::{Applied, MetaState};
 use crate::Result;
 
 impl MetaState {
-    /// Keeps a node's copies where they are until a time of the leader's clock, in milliseconds since 1970 (UTC); `None` ends that.
+    /// Starts a node's maintenance window, which lasts until `until_ms` (Unix time in milliseconds, by the leader's clock). `None`
+    /// ends it.
     pub(super) fn pause_node(&mut self, node: NodeId, until_ms: Option<u64>) -> Result<Applied> {
         self.node(node)?;
         match until_ms {

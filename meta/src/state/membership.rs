@@ -1,17 +1,17 @@
-//! Replacing a member of a protection group, one step a membership epoch (protocol.md, "Membership change"; P18 section
-//! 4.1). From the first step to the last both the old member and its successor are members, and writes need a quorum of
-//! either choice, so each step can be undone and nothing stops meanwhile.
+//! Replaces a member of a protection group, with one membership epoch per step (protocol.md, "Membership change"; P18 section
+//! 4.1). From the first step to the last, both the old member and its successor are members, and writes need a quorum of both the
+//! old and the new member set. Each step can therefore be undone, and writes continue throughout.
 //!
-//! What must hold:
-//! - a step names the membership epoch that it was decided on, and raises it by one;
-//! - a repeated step changes nothing and is answered, since the first answer may have been lost;
-//! - a successor is of its predecessor's kind, full or tail, so that each choice of members is three and three;
-//! - a successor holds no earlier copy of the group (each node reports when its copy is gone), and did not leave under this
-//!   volume epoch, unless the writer has confirmed since that it knows the members;
-//! - a replacement is finished only when the writer *of the current volume epoch* has said that the successor has all
-//!   durable log. A superseded writer cannot, so a writer's quorum and an opener's always share one choice of members,
-//!   and meet (decision 11);
-//! - at most two members are being replaced: the other four alone satisfy every quorum.
+//! Invariants:
+//! - A step names the membership epoch on which it is based, and increments it.
+//! - A repeated step changes nothing and succeeds, since the first reply may have been lost.
+//! - A successor is of the same kind as its predecessor, full or tail, so that every member set has three of each.
+//! - A successor holds no earlier segment of the group (each node reports when its segment is deleted). It also did not leave the
+//!   group under the current volume epoch, unless the writer has since confirmed that it knows the members.
+//! - A replacement finishes only after the writer *of the current volume epoch* has reported that the successor has all durable
+//!   log. A superseded writer cannot report this, so a writer and an engine that opens the volume always have a member set in
+//!   common, and their quorums intersect (decision 11).
+//! - At most two members are replaced at a time, so the other four alone satisfy every quorum.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,11 +20,11 @@ use sextant_redo::{MembershipEpoch, NodeId, PgId, VolumeEpoch, VolumeId};
 use super::{Applied, MetaState, PgMember, PgRecord, check_epoch};
 use crate::{MetaError, Replacement, Result};
 
-/// Members of a group that may be under replacement at a time.
+/// The maximum number of concurrent replacements in one protection group.
 pub const REPLACEMENTS_MAX: usize = 2;
 
 impl PgRecord {
-    /// A new group.
+    /// Creates a protection group at membership epoch 1.
     pub(super) fn new(members: Vec<PgMember>) -> PgRecord {
         let (replacements, former, left) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
         PgRecord { membership: MembershipEpoch(1), members, replacements, former, left }
@@ -34,7 +34,7 @@ impl PgRecord {
         self.members.iter().any(|member| member.node == node)
     }
 
-    /// The replacement of `old`, if one is under way.
+    /// Returns the replacement of `old` that is in progress, if any.
     #[must_use]
     pub fn replacement_of(&self, old: NodeId) -> Option<&Replacement> {
         self.replacements.iter().find(|replacement| replacement.old == old)
@@ -53,16 +53,16 @@ impl PgRecord {
         self.membership.0 += 1;
     }
 
-    /// Removes the pair from the replacements under way.
+    /// Removes and returns the replacement of `old` by `new`.
     fn remove_replacement(&mut self, old: NodeId, new: NodeId) -> Option<Replacement> {
         let at = self.replacements.iter().position(|r| (r.old, r.new) == (old, new))?;
         Some(self.replacements.remove(at))
     }
 
-    /// Records that a node is no member any more. Its copy stays until the node has dropped it.
+    /// Records that a node has left the group. Its segment remains until the node deletes it.
     fn record_departure(&mut self, member: PgMember, epoch: VolumeEpoch) {
-        // Where no segment was made, the writer has nothing to confuse with what may be made there later. Where there are
-        // tails it has: the same node with a segment of another kind.
+        // If the segment was never created, the writer cannot confuse it with a later segment on that node. With tail segments it
+        // can, because the node may return with a segment of the other kind.
         if member.created || self.members.iter().any(|other| other.kind != member.kind) {
             self.left.insert(member.node, epoch);
             self.former.insert(member.node);
@@ -93,13 +93,14 @@ impl MetaState {
         self.volume_info(at.0).map(Applied::Volume)
     }
 
-    /// Who would succeed `old`: a living node of the same zone that holds no copy of the group, not even one of before, and
-    /// that the volume's writer never knew as a member, the least loaded first; among equals the lower id.
+    /// Chooses the node that would replace `old`: a live node in the same zone that holds no current or stale segment of the
+    /// group, and that the writer cannot mistake for a member. The least loaded node wins, then the lowest id.
     pub fn successor(&self, at: (VolumeId, PgId), old: NodeId, alive: &BTreeSet<NodeId>) -> Result<NodeId> {
         self.successor_by(&self.segments_per_node(), at, old, alive)
     }
 
-    /// The same for who asks of many groups: `load` has the segments on each node.
+    /// Like [`MetaState::successor`], with the number of segments per node precomputed in `load`, for callers that check many
+    /// groups.
     pub(crate) fn successor_by(
         &self,
         load: &BTreeMap<NodeId, usize>,
@@ -158,7 +159,7 @@ impl MetaState {
             Some(_) => {
                 return Err(MetaError::refused(format!("the segment on node {new} was never created")));
             }
-            // The replacement was finished, and the answer lost.
+            // The replacement has already finished; this is a retry after a lost reply.
             None if member.is_some() => {}
             None => return Err(not_under_way(at.1)),
         }

@@ -1,14 +1,14 @@
-//! Members of the metadata group and storage nodes.
+//! Registration of metadata members and storage nodes.
 
 use sextant_redo::{ClusterId, NodeId};
 
 use super::{AZS, Applied, MetaState, NodeRecord};
 use crate::{MetaError, Result};
 
-/// Longest name or uuid that is accepted, in bytes: everything here is kept in memory and in every snapshot.
+/// The maximum length in bytes of a name or uuid. It is limited because all state is held in memory and in every snapshot.
 pub(super) const NAME_MAX: usize = 200;
 
-/// Storage nodes at most: the set of those that live must fit a log entry.
+/// The maximum number of storage nodes. The set of live nodes must fit in a log entry.
 const NODES_MAX: usize = 4096;
 
 impl MetaState {
@@ -72,7 +72,7 @@ impl MetaState {
     }
 }
 
-/// What a metadata member is told that is none any more.
+/// Returns the error text for a metadata member that was removed from the group.
 pub(crate) fn was_removed(id: u64) -> String {
     format!(
         "metadata member {id} was removed from its group, which needs nothing of its data folder. Stop its process for good; to run one \
@@ -80,7 +80,7 @@ pub(crate) fn was_removed(id: u64) -> String {
     )
 }
 
-/// Refuses what cannot be a name.
+/// Rejects a name that is empty or too long.
 pub(super) fn check_name(what: &str, name: &str) -> Result<()> {
     if name.is_empty() || name.len() > NAME_MAX {
         return Err(MetaError::refused(format!(

@@ -1,7 +1,7 @@
-//! Where the six copies of a protection group go: two in each of three zones, on distinct nodes, the least loaded
-//! first (P17 2.2: six copies, two per zone; an AZ plus one more may fail without loss). Where the volume has tails, one of
-//! the two is a tail, so that a zone and one more node may fail without the last full one (P18 4.2). An encrypted volume goes to nodes
-//! that encrypt.
+//! Places the six segments of a protection group: two in each of three zones, on distinct nodes, least loaded first (P17 2.2: a
+//! zone plus one more node may fail without data loss). If the volume has tail segments, one of the two in each zone is a tail, so
+//! that a full segment survives the failure of a zone and one more node (P18 4.2). An encrypted volume is placed on nodes that
+//! encrypt.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,25 +10,25 @@ use sextant_redo::{AzId, MembershipEpoch, NodeId, SegmentKind, Segments, VolumeI
 use super::{MetaState, PgMember, VolumeRecord};
 use crate::{MetaError, Result};
 
-/// Availability zones.
+/// The number of availability zones that a protection group spans.
 pub const AZS: usize = 3;
-/// Copies in each.
+/// The number of segments of a protection group in each availability zone.
 pub const COPIES_PER_AZ: usize = 2;
-/// Copies that make a write quorum (P17 2.1: Vw = 4 of V = 6).
+/// The number of segments in a write quorum (P17 2.1: Vw = 4 of V = 6).
 const WRITE_QUORUM: usize = 4;
 
-/// Which nodes may be used.
+/// How many of a new protection group's nodes must be alive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Need {
-    /// Six living ones: a new volume.
+    /// All six nodes must be alive. Used for a new volume.
     AllAlive,
-    /// Living ones first, but a write quorum of them is enough: a volume that must grow while a zone is down. The
-    /// others get their segments when they return.
+    /// Live nodes are preferred, but a live write quorum is enough, so that a volume can grow while a zone is down. The other
+    /// nodes get their segments when they return.
     WriteQuorumAlive,
 }
 
 impl MetaState {
-    /// Six members, zone by zone; among equals the lower id, so every replica of the state decides alike.
+    /// Chooses six members, in zone order. Ties go to the lower id, so that every replica of the state makes the same choice.
     pub(super) fn place(
         &self,
         (volume, segments): (VolumeId, Segments),
@@ -74,15 +74,15 @@ impl MetaState {
         Ok(members)
     }
 
-    /// Chooses the member that keeps log alone: one that is away, so that the other serves pages; else the one with more full
-    /// segments, which cost more; among equals the higher id.
+    /// Chooses which of a zone's nodes gets the tail (log-only) segment. A node that is down is preferred, so that the live node
+    /// serves pages; then the node with more full segments, which cost more; then the higher id.
     fn choose_tail(&self, chosen: &[NodeId], alive: &BTreeSet<NodeId>) -> Option<NodeId> {
         let members = || self.volumes.values().flat_map(|volume| &volume.pgs).flat_map(|pg| &pg.members);
         let full = |node: NodeId| members().filter(|m| m.node == node && m.kind.is_full()).count();
         chosen.iter().copied().max_by_key(|node| (!alive.contains(node), full(*node), *node))
     }
 
-    /// Segments on each node that has any.
+    /// Returns the number of segments on each node that has any.
     pub(crate) fn segments_per_node(&self) -> BTreeMap<NodeId, usize> {
         let mut load = BTreeMap::new();
         for (group, count) in self.volumes.values().flat_map(VolumeRecord::runs) {

@@ -1,8 +1,8 @@
-//! Volumes that follow others in other regions.
+//! State changes for cross-region replication.
 //!
-//! What must hold: a volume that follows is written by nobody here, so what it has is always the beginning of the other one's log. Who
-//! opens it learns from the grant that it follows; who has it open hands it over. It leaves the other one only when the engine that
-//! follows says where, under the newest epoch.
+//! Invariants: a follower volume is never written locally, so its log is always a prefix of the upstream's log. An engine that
+//! opens it learns from the grant that it is a follower, and an engine that already has it open hands it over. The follower
+//! detaches only when its engine reports the final LSN, under the current epoch.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use super::{Applied, MetaState, check_epoch};
 use crate::region::{Left, Region, RegionChange, Upstream};
 use crate::{MetaError, Result, VolumeInfo};
 
-/// Longest name of an archive, in bytes, and most metadata processes.
+/// The maximum length in bytes of an archive's address, and (below) the maximum number of upstream metadata addresses.
 const ARCHIVE_MAX: usize = 1000;
 const META_MAX: usize = 16;
 
@@ -27,7 +27,8 @@ fn check(follows: &Upstream) -> Result<()> {
 }
 
 impl MetaState {
-    /// The volume of that name, if it was made to follow the same one from the same point on.
+    /// Returns the existing volume with this name if it follows the same upstream from the same LSN, or `None` if the name is
+    /// free.
     pub(crate) fn follower_named(&self, name: &str, follows: &Upstream) -> Result<Option<VolumeInfo>> {
         let Some(id) = self.volume_named(name) else { return Ok(None) };
         let known = self.volume_info(id)?;
@@ -39,7 +40,7 @@ impl MetaState {
         }
     }
 
-    /// Like [`MetaState::create_kept`], for a copy of another one.
+    /// Like [`MetaState::create_kept`], but creates a follower of an upstream volume.
     pub(super) fn create_follower(
         &mut self,
         id: VolumeId,

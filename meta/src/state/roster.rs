@@ -1,9 +1,10 @@
-//! Members of the metadata group that come and go, as operators want it. The Raft group follows: [`crate::regroup`] says how.
+//! The requested membership of the metadata group. [`crate::regroup`] brings the Raft group in line with it.
 //!
-//! What must hold:
-//! - one change at a time;
-//! - a member's id belongs to one data folder for ever, from before it may vote: another folder under it would have forgotten votes;
-//! - who was removed stays known as removed.
+//! Invariants:
+//! - Only one change is in progress at a time.
+//! - A member id is bound to one data folder permanently, before the member may vote. Another folder under that id would lack its
+//!   votes.
+//! - A removed member stays on record as removed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -15,28 +16,28 @@ use super::nodes::check_name;
 use super::{Applied, MetaState};
 use crate::{MetaError, Result};
 
-/// See the module.
+/// The pending and past membership changes of the metadata group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Roster {
-    /// Members that are to vote, each with the one that leaves for it.
+    /// The members that are to become voters, each with the member that it replaces, if any.
     pub joining: BTreeMap<u64, Option<u64>>,
-    /// Members that are to leave.
+    /// The members that are to be removed.
     pub leaving: BTreeSet<u64>,
-    /// Where members are that came later, or moved.
+    /// The addresses of members that joined or moved after the group was formed.
     pub addresses: BTreeMap<u64, SocketAddr>,
-    /// Members that left, with the identities of their data folders as far as they were known.
+    /// The removed members, with the UUIDs of their data folders if known.
     pub removed: BTreeMap<u64, Option<String>>,
 }
 
 impl Roster {
-    /// True while the group is as it was formed; for serde.
+    /// Whether the membership has never changed, so that serialization can omit this value.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Roster::default()
     }
 
-    /// What is under way, in words.
+    /// Describes the change in progress, if there is one.
     #[must_use]
     pub fn pending(&self) -> Option<String> {
         let joining = self.joining.iter().next().map(|(id, replaces)| match replaces {
@@ -48,7 +49,7 @@ impl Roster {
 }
 
 impl MetaState {
-    /// Has a member join, and another one leave once it votes.
+    /// Starts adding a member. `replaces` is removed once the new member is a voter.
     pub(super) fn add_member(
         &mut self,
         id: u64,
@@ -75,7 +76,7 @@ impl MetaState {
         self.raise_for_members()
     }
 
-    /// Has a member leave; one that is still joining does not join.
+    /// Starts removing a member. If the member is still joining, its addition is cancelled.
     pub(super) fn remove_member(&mut self, id: u64) -> Result<Applied> {
         if self.roster.removed.contains_key(&id) || self.roster.leaving.contains(&id) {
             return Ok(Applied::Done);
@@ -87,7 +88,7 @@ impl MetaState {
         self.raise_for_members()
     }
 
-    /// A member is reached at another address.
+    /// Records a member's new address.
     pub(super) fn member_moved(&mut self, id: u64, uuid: &str, addr: SocketAddr) -> Result<Applied> {
         if self.members.get(&id).is_none_or(|known| known != uuid) {
             return Err(MetaError::refused(format!(
@@ -98,7 +99,7 @@ impl MetaState {
         self.raise_for_members()
     }
 
-    /// The Raft group consists of `members`, which is what was wanted.
+    /// Completes the pending changes, now that the Raft group consists of `members`.
     pub(super) fn members_settled(&mut self, members: &BTreeSet<u64>) -> Result<Applied> {
         let joined: Vec<(u64, Option<u64>)> = self
             .roster

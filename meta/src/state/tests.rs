@@ -1,4 +1,4 @@
-//! Rules of the state machine, by example and over random histories.
+//! Tests the state machine's invariants with examples and with random command sequences.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,7 +35,7 @@ fn writer(instance: &str) -> WriterInfo {
     }
 }
 
-/// A cluster of `per_az` nodes in each zone; the index of the next command.
+/// Builds a cluster with `per_az` nodes in each zone. Also returns the log index for the next command.
 fn cluster(per_az: u64) -> (MetaState, u64) {
     let mut state = MetaState::default();
     let mut index = 1;
@@ -227,7 +227,7 @@ fn created_marks_stay_and_strangers_are_refused() {
     assert!(matches!(state.apply(index + 4, &mark(vec![stranger])).0, Err(MetaError::Refused { .. })));
 }
 
-/// Random commands over few names, so that they meet.
+/// Generates random commands over a small set of names, so that they interact.
 fn commands() -> impl Strategy<Value = Vec<Command>> {
     let volume = || (1u64..60).prop_map(VolumeId);
     let epoch = || (0u64..6).prop_map(VolumeEpoch);
@@ -286,7 +286,7 @@ fn commands() -> impl Strategy<Value = Vec<Command>> {
     proptest::collection::vec(one, 0..200)
 }
 
-/// Aims at volumes that exist: ids are log indexes, which random commands rarely hit.
+/// Redirects a command to an existing volume, because ids are log indexes, which random commands rarely hit.
 fn aim(state: &MetaState, mut command: Command) -> Command {
     let known: Vec<VolumeId> = state.volumes.keys().copied().collect();
     if let Command::Acquire { volume, .. }
@@ -375,7 +375,7 @@ proptest! {
             prop_assert!(new_ids.clone().all(|id| id == index), "ids are log indexes");
             log.push((index, command, outcome));
         }
-        // Another replica, through the log's encoding.
+        // Replay the serialized log on a second replica.
         let mut replica = MetaState::default();
         for (index, command, outcome) in &log {
             let bytes = serde_json::to_vec(command).unwrap();
@@ -383,7 +383,7 @@ proptest! {
             prop_assert_eq!(&replica.apply(*index, &decoded), outcome);
         }
         prop_assert_eq!(&replica, &state);
-        // And through a snapshot.
+        // The state must also survive a round trip through a snapshot.
         let bytes = serde_json::to_vec(&state).unwrap();
         prop_assert_eq!(serde_json::from_slice::<MetaState>(&bytes).unwrap(), state);
     }

@@ -1,4 +1,4 @@
-//! Volumes, their groups, their epochs and who may write.
+//! State changes for volumes: creation, growth, epochs and writer grants.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use crate::region::Region;
 use crate::{Member, MetaError, PgInfo, Result, VolumeInfo, WriterInfo};
 
 impl VolumeRecord {
-    /// The groups in order. Neighbours that are alike come as one, with their number.
+    /// Returns the protection groups in order, with each run of identical groups collapsed into one group and a count.
     pub(crate) fn runs(&self) -> impl Iterator<Item = (&PgRecord, usize)> {
         let is_plain = |group: &PgRecord| {
             group.replacements.is_empty() && group.former.is_empty() && group.left.is_empty()
@@ -59,7 +59,7 @@ impl MetaState {
         self.volume_info(id).map(Applied::Volume)
     }
 
-    /// The next epoch, if `expected` is still the newest. Loses to another grant with [`MetaError::Fenced`].
+    /// Grants the next epoch if `expected` is still current. Fails with [`MetaError::Fenced`] if another grant came first.
     pub(super) fn acquire(
         &mut self,
         id: VolumeId,
@@ -96,12 +96,13 @@ impl MetaState {
         }
     }
 
-    /// Refused once another engine was granted the volume: that one is the one to go to.
+    /// Records that the volume's last writer has auto-paused. Fails once another engine was granted the volume, since clients must
+    /// go to that engine.
     pub(super) fn volume_paused(&mut self, id: VolumeId, writer: &WriterInfo) -> Result<Applied> {
         let volume = self.volume_mut(id)?;
         check_epoch(volume, writer.epoch)?;
         if volume.writer.is_some() {
-            return Err(MetaError::refused("a volume rests once its lease is given back, not before"));
+            return Err(MetaError::refused("a volume can be paused only after its lease is released"));
         }
         volume.paused = Some(writer.clone());
         self.members_level = self.members_level.max(Feature::PausedVolumes.level());
@@ -156,7 +157,7 @@ impl MetaState {
         Ok(Applied::Done)
     }
 
-    /// A volume as clients see it.
+    /// Returns the client-facing description of a volume.
     pub fn volume_info(&self, id: VolumeId) -> Result<VolumeInfo> {
         let volume = self.volume(id)?;
         let mut pgs = Vec::with_capacity(volume.pgs.len());

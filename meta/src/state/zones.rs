@@ -1,7 +1,7 @@
-//! Clusters with fewer than three zones, which an operator has to allow: their six copies lie on six nodes, spread over the zones that
-//! there are.
+//! Placement in clusters with fewer than three zones, which an operator must allow. The six segments are placed on six nodes,
+//! spread over the available zones.
 //!
-//! What must hold: where three zones have two nodes each, a new group uses them, whatever is allowed.
+//! Invariant: if three zones have two nodes each, a new group uses all three, even if fewer are allowed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use super::{Applied, MetaState, PgMember};
 use crate::{MetaError, Result};
 
 impl MetaState {
-    /// Lets new groups lie in as few as `zones` zones.
+    /// Allows new protection groups to span as few as `zones` zones.
     pub(super) fn require_zones(&mut self, zones: u8) -> Result<Applied> {
         if !(1..=AZS).contains(&usize::from(zones)) {
             return Err(MetaError::refused(format!(
@@ -24,7 +24,8 @@ impl MetaState {
         Ok(Applied::Done)
     }
 
-    /// Six members on as many zones as there are, if that is allowed and enough; among equals the lower id.
+    /// Chooses six members spread over all available zones, if that is allowed and there are enough zones. Ties go to the lower
+    /// id.
     pub(super) fn place_in_few_zones(
         &self,
         volume: VolumeId,
@@ -74,7 +75,7 @@ mod tests {
     use super::*;
     use crate::state::{Command, NodeRecord};
 
-    /// So many nodes in each zone.
+    /// Builds a state with the given number of nodes in each zone.
     fn state(zones: &[u64]) -> MetaState {
         let mut state = MetaState::default();
         state.apply(1, &Command::InitCluster { cluster: ClusterId(7) }).0.expect("named");
@@ -90,7 +91,7 @@ mod tests {
         state
     }
 
-    /// Copies in each zone of a new volume.
+    /// Creates a volume and returns its number of segments in each zone.
     fn place(state: &mut MetaState, segments: Segments) -> Result<Vec<usize>> {
         let alive = state.nodes.keys().copied().collect();
         let geometry = Geometry { pages_per_pg: 16 };

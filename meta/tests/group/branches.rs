@@ -1,4 +1,4 @@
-//! Volumes that begin as another one was, and take its name.
+//! Tests creating a branch and swapping its name with its origin's.
 
 use std::time::Duration;
 
@@ -38,12 +38,12 @@ async fn a_branch_takes_the_name_of_its_origin_and_the_old_writer_finds_out() {
     assert!(view.level.knows(Feature::Branches), "engines that do not know branches are kept out");
     assert!(view.volumes.iter().any(|volume| volume.origin.as_ref() == Some(&origin)));
 
-    // Whoever prepared the branch gives it back, so that its next writer waits for nothing.
+    // The tool that prepared the branch releases its lease, so that the next writer need not wait.
     let ready = client.acquire_writer(branch.id, "tool", "db:3", "db:4").await.unwrap().epoch;
     let whole = client.forget_origin(branch.id, ready).await.unwrap().origin.unwrap();
     assert_eq!(whole.copying, Copying::Done);
     client.release(branch.id, "tool", ready).await.unwrap();
-    // An engine that waits for the volume because of its name.
+    // This standby has looked the volume up by name before the swap.
     let standby = cluster.client();
     standby.volume("main").await.unwrap();
     client.renew(main.id, "a", old).await.unwrap();
@@ -56,7 +56,8 @@ async fn a_branch_takes_the_name_of_its_origin_and_the_old_writer_finds_out() {
     let (now, before) = (client.volume("main").await.unwrap(), client.volume("new").await.unwrap());
     assert_eq!((now.id, before.id), (branch.id, main.id));
     assert_eq!(client.renew(main.id, "a", old).await, Err(MetaError::Fenced { current: before.epoch }));
-    // Reads at the old writer rely on its lease until they learn that: another one has to wait for its end.
+    // Reads on the old writer rely on its lease until it learns that it is fenced, so the next writer must wait for the lease to
+    // expire.
     client.acquire_writer(now.id, "b", "db:5", "db:6").await.unwrap();
     loop {
         match standby.acquire_writer(main.id, "c", "db:7", "db:8").await {

@@ -1,4 +1,4 @@
-//! Bytes of strangers on the port.
+//! Tests that members tolerate invalid input on their port.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -10,12 +10,12 @@ use tokio::time::timeout;
 
 use crate::harness::{Cluster, LIMIT};
 
-/// Sends `bytes` and reads until the member closes.
+/// Sends `bytes` and reads until the member closes the connection.
 async fn closes(addr: SocketAddr, bytes: &[u8]) -> bool {
     let mut stream = TcpStream::connect(addr).await.unwrap();
     stream.write_all(bytes).await.unwrap();
     let mut answer = Vec::new();
-    // A reset is a close too.
+    // A connection reset also counts as a close.
     timeout(LIMIT, stream.read_to_end(&mut answer)).await.map(|_| answer.is_empty()).unwrap()
 }
 
@@ -37,7 +37,7 @@ async fn garbage_ends_its_connection_and_nothing_else() {
         *torn.last_mut().unwrap() ^= 1;
         assert!(closes(*addr, &torn).await);
         assert!(closes(*addr, &framed(99, b"{}")).await);
-        // A half frame waits for its other half, and disturbs nobody meanwhile.
+        // A connection with a partial frame waits for the rest without affecting other clients.
         let mut half = TcpStream::connect(*addr).await.unwrap();
         half.write_all(&framed(1, b"\"Cluster\"")[..10]).await.unwrap();
     }
@@ -50,7 +50,7 @@ async fn frames_without_sense_get_an_answer_that_says_so() {
     let client = cluster.client();
     client.cluster().await.unwrap();
     let long = vec![b' '; 100_000];
-    // Requests (1) and the calls of Raft (16 to 21).
+    // Frame kind 1 is a client request; kinds 16 to 21 are Raft RPCs.
     for (kind, payload) in [
         (1, &b"{}"[..]),
         (1, b"\"Fly\""),

@@ -1,5 +1,5 @@
-//! Three members in one test process. Each runs in a tokio runtime of its own, so that dropping the runtime is as
-//! abrupt as a kill: no task of it runs one more step, nothing is flushed or said good-bye to.
+//! A harness that runs three members in one test process. Each has its own tokio runtime, so dropping the runtime is as abrupt as
+//! a kill: no task runs again, and nothing is flushed or shut down cleanly.
 
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, TcpListener};
@@ -13,7 +13,7 @@ use tokio::runtime::Runtime;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout};
 
-/// Nothing in these tests takes longer.
+/// The timeout for every operation in these tests.
 pub(crate) const LIMIT: Duration = Duration::from_secs(60);
 
 pub(crate) struct Running {
@@ -35,19 +35,18 @@ impl Running {
         Running { runtime: Some(runtime), ended, stop: Some(stop) }
     }
 
-    /// Ends it between two instructions.
+    /// Kills the member without any cleanup.
     pub(crate) async fn kill(mut self) {
         let runtime = self.runtime.take().unwrap();
         tokio::task::spawn_blocking(move || runtime.shutdown_timeout(Duration::from_secs(10))).await.unwrap();
     }
 
-    /// Stops it between two instructions for so long, as a suspended process or a stalled machine would be: its one
-    /// worker thread does nothing else.
+    /// Freezes the member for `duration`, like a suspended process or a stalled machine, by blocking its only worker thread.
     pub(crate) fn pause(&self, duration: Duration) {
         self.runtime.as_ref().unwrap().spawn(async move { std::thread::sleep(duration) });
     }
 
-    /// Why it ended by itself.
+    /// Waits for the member to exit on its own, and returns its result.
     pub(crate) async fn outcome(&mut self) -> Result<(), MetaError> {
         timeout(LIMIT, &mut self.ended).await.expect("it ends in time").expect("it says how")
     }
@@ -74,7 +73,7 @@ pub(crate) struct Cluster {
     pub(crate) replace_after_s: u64,
 }
 
-/// Addresses that were free a moment ago, all different.
+/// Returns `count` distinct addresses that were free a moment ago.
 pub(crate) fn free_addresses(count: usize) -> Vec<SocketAddr> {
     let held: Vec<TcpListener> = (0..count).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
     held.iter().map(|listener| listener.local_addr().unwrap()).collect()
@@ -121,7 +120,7 @@ impl Cluster {
         }
     }
 
-    /// Starts a member; tries again while the one killed before still lets go of its file.
+    /// Starts a member, retrying while a previously killed instance still holds its file.
     pub(crate) async fn start(&mut self, id: u64) {
         let config = self.config(id);
         let running = start_released(config).await;
@@ -136,7 +135,7 @@ impl Cluster {
         MetaClient::new(self.peers.values().copied().collect()).with_deadline(LIMIT)
     }
 
-    /// Registers two nodes in each zone and keeps all of them alive for as long as the result lives.
+    /// Registers two nodes in each zone, and sends their heartbeats until the returned `Beats` is dropped.
     pub(crate) async fn with_nodes(&self) -> (ClusterId, Vec<NodeId>, Beats) {
         let client = self.client();
         let mut ids = Vec::new();
@@ -156,7 +155,7 @@ impl Cluster {
     }
 }
 
-/// Heartbeats of storage nodes.
+/// A background task that sends the heartbeats of storage nodes.
 pub(crate) struct Beats(tokio::task::JoinHandle<()>);
 
 impl Beats {
@@ -164,7 +163,7 @@ impl Beats {
         Beats(tokio::spawn(async move {
             loop {
                 for id in &ids {
-                    // While the group elects there is nobody to hear it.
+                    // Ignore errors, because there is no leader during an election.
                     let _ = client.heartbeat(*id).await;
                 }
                 sleep(Duration::from_millis(200)).await;
@@ -179,7 +178,7 @@ impl Drop for Beats {
     }
 }
 
-/// Starts a member whose folder and port another one may be letting go of just now.
+/// Starts a member, retrying while a previous instance still holds its folder or port.
 pub(crate) async fn start_released(config: MetaConfig) -> Running {
     let limit = Instant::now() + LIMIT;
     loop {
@@ -197,7 +196,7 @@ pub(crate) async fn start_released(config: MetaConfig) -> Running {
     }
 }
 
-/// Waits until `probe` gives something.
+/// Polls until `probe` returns a value.
 pub(crate) async fn eventually<T, F: Future<Output = Option<T>>>(
     what: &str,
     mut probe: impl FnMut() -> F,

@@ -1,4 +1,4 @@
-//! The right to write: held, lapsed, taken, given back.
+//! Tests writer leases: renewal, expiry, takeover and release.
 
 use std::time::{Duration, Instant};
 
@@ -12,7 +12,7 @@ async fn acquire(client: &MetaClient, volume: VolumeId, instance: &str) -> Resul
     client.acquire_writer(volume, instance, "db:5432", "db:9000").await.map(|grant| grant.epoch)
 }
 
-/// Asks until it is granted; how long that took.
+/// Retries until `instance` is granted the volume. Returns the epoch and the elapsed time.
 async fn wait_for(client: &MetaClient, volume: VolumeId, instance: &str) -> (VolumeEpoch, Duration) {
     let began = Instant::now();
     loop {
@@ -35,7 +35,7 @@ async fn a_lease_is_held_lapses_and_the_old_writer_is_fenced() {
     let volume = client.create_volume("v", Geometry { pages_per_pg: 64 }, Segments::Full).await.unwrap().id;
     let first = acquire(&client, volume, "a").await.unwrap();
 
-    // Renewed for longer than its length, it keeps the other out all the while.
+    // A lease that is renewed beyond its original duration keeps blocking the other instance.
     let began = Instant::now();
     while began.elapsed() < Duration::from_millis(2500) {
         client.renew(volume, "a", first).await.unwrap();
@@ -139,8 +139,8 @@ async fn of_many_that_ask_at_once_one_is_granted() {
     assert_eq!(granted, [VolumeEpoch(1)]);
 }
 
-/// ReadIndex is what makes a renewal safe: a leader that slept through its successor still believes that it leads when
-/// it wakes, and has the old writer's request in its hands.
+/// ReadIndex makes renewals safe: a leader that was paused while another was elected still believes that it leads when it resumes,
+/// and has the old writer's renewal waiting in its socket.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_slept_through_its_successor_renews_nothing() {
     let cluster = Cluster::started(3).await;
@@ -152,7 +152,7 @@ async fn a_leader_that_slept_through_its_successor_renews_nothing() {
     cluster.running[&leader].pause(Duration::from_secs(6));
     sleep(Duration::from_millis(200)).await;
 
-    // Waits in the sleeper's socket, to be the first thing it reads.
+    // This renewal waits in the paused leader's socket, so it is the first request that the leader reads.
     let sleeper = MetaClient::new(vec![cluster.peers[&leader]]).with_deadline(LIMIT);
     let renewal = tokio::spawn(async move { sleeper.renew(volume, "a", first).await });
     let (second, _) = wait_for(&client, volume, "b").await;
@@ -187,7 +187,7 @@ async fn a_volume_is_dropped_once_nobodys_lease_runs() {
     let theirs = ClusterId(7);
     assert_eq!(client.dropped(theirs, &[volume]).await, Err(MetaError::WrongCluster { ours, theirs }));
 
-    // Released, it can be dropped at once; and the name is free.
+    // The name is free again, and a volume whose lease was released can be dropped immediately.
     let again = client.create_volume("v", geometry, Segments::Full).await.unwrap().id;
     assert!(again != volume);
     let epoch = acquire(&client, again, "a").await.unwrap();

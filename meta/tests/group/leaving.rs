@@ -1,4 +1,4 @@
-//! A storage node is given up.
+//! Tests the removal and maintenance of storage nodes.
 
 use sextant_meta::{MetaClient, MetaError};
 use sextant_redo::{AzId, Geometry, Segments};
@@ -36,7 +36,8 @@ async fn a_removed_node_is_told_to_stop_and_its_folder_is_refused() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whichever_member_is_asked_for_maintenance_it_begins() {
     for asked in 1..=3 {
-        // Each cluster takes this into use anew, for which the leader has to know every member's build.
+        // Use a new cluster each time, so that the feature must be enabled again, which requires the leader to know every member's
+        // level.
         let cluster = Cluster::started(3).await;
         let (_, nodes, _beats) = cluster.with_nodes().await;
         let client = MetaClient::new(vec![cluster.peers[&asked]]);

@@ -1,5 +1,5 @@
-//! Builds of different age side by side. The oldest one is played by its own bytes: `tests/first-build/` holds what commit
-//! 3bb25bb sends and what it was answered.
+//! Tests mixed-version clusters. The oldest build is simulated with recorded bytes: `tests/first-build/` holds the requests that
+//! commit 3bb25bb sends and the replies that it received.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -17,7 +17,7 @@ const REQUESTS: &str = include_str!("../first-build/requests.jsonl");
 const REPLIES: &str = include_str!("../first-build/replies.jsonl");
 const OLD: Level = Level(0);
 
-/// Sends a request as a build of that level does, and returns the answer.
+/// Sends a request as a build at feature `level` would, and returns the reply.
 async fn ask(addr: SocketAddr, level: Level, request: &str) -> Value {
     let (read, mut write) = net::connect(addr, LIMIT).await.unwrap().into_split();
     let mut out = Vec::new();
@@ -32,7 +32,7 @@ async fn leader(cluster: &Cluster, client: &MetaClient) -> SocketAddr {
     cluster.peers[&client.cluster().await.unwrap().leader.unwrap()]
 }
 
-/// Whether a reader that knows `old` and skips what it does not know finds everything in `new`.
+/// Whether a reader that expects the fields of `old`, and ignores unknown fields, finds them all in `new`.
 fn has_all_of(new: &Value, old: &Value) -> bool {
     match (new, old) {
         (Value::Object(new), Value::Object(old)) => {
@@ -95,7 +95,7 @@ async fn a_feature_is_adopted_once_every_process_knows_it_and_then_older_builds_
     );
     assert!(!client.knows(feature) && client.cluster().await.unwrap().level == OLD);
 
-    // Started again with this build.
+    // The old node restarts with this build.
     client
         .register_node("old", AzId(0), ([127, 0, 0, 1], 1).into(), ([127, 0, 0, 1], 2).into(), None)
         .await
@@ -112,7 +112,7 @@ async fn a_feature_is_adopted_once_every_process_knows_it_and_then_older_builds_
     let leads = leader(&cluster, &client).await;
     let away = cluster.ids().into_iter().find(|id| cluster.peers[id] != leads).unwrap();
     cluster.kill(away).await;
-    // What it said last counts for a moment.
+    // Wait until the member's last reported level is no longer trusted.
     sleep(Duration::from_millis(2500)).await;
     let refused = client.adopt(feature).await.unwrap_err().to_string();
     assert!(refused.contains(&format!("metadata member {away} is silent")), "{refused}");
@@ -125,7 +125,7 @@ async fn a_feature_is_adopted_once_every_process_knows_it_and_then_older_builds_
         assert!(error.contains("Refused") && error.contains("build"), "{request}: {error}");
     }
 
-    // For good.
+    // The raised level survives a restart of all members.
     for id in cluster.ids() {
         cluster.kill(id).await;
     }

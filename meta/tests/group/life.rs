@@ -1,4 +1,4 @@
-//! Elections, kills, restarts, and that nothing confirmed is lost.
+//! Tests elections, kills and restarts, and checks that no acknowledged change is lost.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -95,7 +95,7 @@ async fn everything_is_there_after_all_were_killed_even_on_other_ports() {
     let volume = client.create_volume("v", GEOMETRY, Segments::Full).await.unwrap();
     let grant = client.acquire_writer(volume.id, "a", "db:1", "db:2").await.unwrap();
     client.mark_created(volume.id, grant.epoch, (PgId(0), MembershipEpoch(2)), &nodes).await.unwrap();
-    // Every member is on record before the kill.
+    // Wait until every member's data folder is on record before killing them.
     let before = eventually("members join", || async {
         let view = client.cluster().await.ok()?;
         view.members.iter().all(|member| member.uuid.is_some()).then_some(view)
@@ -147,7 +147,7 @@ async fn without_a_quorum_nothing_is_granted_and_the_error_can_be_retried() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_start_that_was_cut_off_is_taken_up_again() {
     let mut cluster = Cluster::new(3);
-    // Killed again and again while the group forms.
+    // Kill the members repeatedly while the group is forming.
     for round in 0..4u64 {
         for id in cluster.ids() {
             cluster.start(id).await;
@@ -180,7 +180,7 @@ async fn a_member_far_behind_catches_up_by_snapshot() {
     let leader = client.cluster().await.unwrap().leader.unwrap();
     let behind = cluster.ids().into_iter().find(|id| *id != leader).unwrap();
     cluster.kill(behind).await;
-    // More than two snapshots' worth of log, which is then purged.
+    // Write more than two snapshots' worth of log, which is then purged.
     let writers = (0..8).map(|writer| {
         let client = client.clone();
         tokio::spawn(async move {
@@ -196,7 +196,7 @@ async fn a_member_far_behind_catches_up_by_snapshot() {
         timeout(LIMIT * 3, writer).await.unwrap().unwrap();
     }
     cluster.start(behind).await;
-    // It must carry the group alone with one other.
+    // The member that caught up must be able to form a quorum with just one other member.
     let other = cluster.ids().into_iter().find(|id| *id != leader && *id != behind).unwrap();
     cluster.kill(other).await;
     let view = client.cluster().await.unwrap();

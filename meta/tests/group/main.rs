@@ -1,4 +1,4 @@
-//! The metadata group as its clients meet it: real sockets, real files, members that are killed.
+//! Integration tests of the metadata group, with real sockets and files, and with members that get killed.
 
 mod branches;
 mod garbage;

@@ -1,4 +1,4 @@
-//! Members of the metadata group are added, removed, replaced and moved while it works.
+//! Tests adding, removing, replacing and moving metadata members while the group is serving.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -16,7 +16,7 @@ fn ids(view: &ClusterView) -> Vec<u64> {
     view.members.iter().map(|member| member.id).collect()
 }
 
-/// A process that knows these peers and itself.
+/// Returns the configuration of a new member whose `peers` are the given members and itself.
 fn newcomer(cluster: &Cluster, id: u64, peers: &[u64]) -> MetaConfig {
     let own = free_addresses(1)[0];
     let mut known: BTreeMap<u64, SocketAddr> = peers.iter().map(|id| (*id, cluster.peers[id])).collect();
@@ -49,7 +49,7 @@ async fn a_lost_member_is_replaced_and_its_folder_comes_back_in_vain() {
     let lost = cluster.ids().into_iter().find(|id| *id != leader).unwrap();
     cluster.kill(lost).await;
 
-    // It names the lost one, too, and does not wait for it.
+    // The new member's configuration also lists the dead member, and it must not wait for that member.
     let config = newcomer(&cluster, 4, &[1, 2, 3]);
     let addr = config.listen;
     let _joins = start_released(config).await;
@@ -64,7 +64,7 @@ async fn a_lost_member_is_replaced_and_its_folder_comes_back_in_vain() {
     assert!(ids(&view).contains(&4) && !ids(&view).contains(&lost));
     assert_eq!(view.volumes.len(), 1);
 
-    // It counts: with it and one more the group goes on.
+    // The new member is a voter: it forms a quorum with one other member.
     let other = cluster.ids().into_iter().find(|id| *id != leader && *id != lost).unwrap();
     cluster.kill(other).await;
     client.create_volume("after", GEOMETRY, Segments::Full).await.unwrap();
@@ -95,7 +95,7 @@ async fn members_come_and_go_and_the_leader_may_be_one_of_them() {
     let view = change(&client, MemberChange::Remove { id: leader }).await;
     assert_ne!(view.leader, Some(leader));
     assert_eq!(view.cluster, id);
-    // Its process learns that it is none any more, and ends.
+    // The removed member's process learns of its removal and exits.
     if let Some(mut left) = cluster.running.remove(&leader) {
         let told = left.outcome().await.unwrap_err();
         assert!(reason(&told).contains("was removed"), "{told}");
@@ -138,7 +138,7 @@ async fn a_member_that_moved_is_found_by_the_others() {
         panic!("three members")
     };
     cluster.kill(moves).await;
-    // Its own configuration alone says so.
+    // Only the moved member's own configuration has the new address.
     let mut config = cluster.config(moves);
     config.listen = free_addresses(1)[0];
     config.peers.insert(moves, config.listen);

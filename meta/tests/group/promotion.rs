@@ -1,4 +1,4 @@
-//! Engines that attend: which one is granted the volume, and how soon.
+//! Tests which candidate writer is granted a volume, and how quickly.
 
 use std::time::{Duration, Instant};
 
@@ -21,7 +21,7 @@ fn candidate(volume: VolumeId, instance: &str, tier: u8) -> Candidate {
     }
 }
 
-/// Attends until it is granted the volume.
+/// Spawns a task that long-polls until the candidate is granted the volume.
 fn wait(client: &MetaClient, candidate: Candidate) -> JoinHandle<Grant> {
     let client = client.clone();
     tokio::spawn(async move {
@@ -66,7 +66,7 @@ async fn the_lowest_tier_follows_a_writer_that_fell_silent_and_the_next_one_foll
         silent.elapsed().as_millis() + 100
     );
     assert!(second.epoch > first && !reserve.is_finished());
-    // It does not take the grant up.
+    // The second writer never renews its lease, so the next candidate takes over.
     let third = granted(reserve).await;
     assert!(third.epoch > second.epoch);
     assert_eq!(client.volume("v").await.unwrap().writer.unwrap().instance, "a");

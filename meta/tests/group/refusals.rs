@@ -1,11 +1,11 @@
-//! What a member refuses to start with: each would let it forget its votes or mix two histories.
+//! Tests the conditions under which a member refuses to start, because it could forget its votes or mix the logs of two clusters.
 
 use sextant_meta::{MetaConfig, MetaError};
 use sextant_node::http_get;
 
 use crate::harness::{Cluster, LIMIT, Running, eventually, free_addresses, start_released};
 
-/// All members on record.
+/// Waits until every member's data folder is on record.
 async fn joined(cluster: &Cluster) {
     let client = cluster.client();
     eventually("members join", || async {
@@ -15,7 +15,7 @@ async fn joined(cluster: &Cluster) {
     .await;
 }
 
-/// The reason for which a member with this configuration ends.
+/// Starts member `id` and returns the error with which it exits.
 async fn refusal(cluster: &Cluster, id: u64) -> String {
     let mut running = Running::start(cluster.config(id));
     loop {
@@ -92,7 +92,7 @@ async fn a_port_or_folder_in_use_is_named() {
     assert!(error.contains("in use by process"), "{error}");
 }
 
-/// The others look for it where nothing listens, and it goes on believing in the leader that it knew.
+/// The other members try an address where nothing listens, while this member still believes in its last known leader.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_on_another_port_than_its_entry_says_that_it_is_cut_off() {
     let mut cluster = Cluster::started(3).await;

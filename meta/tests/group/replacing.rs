@@ -1,4 +1,4 @@
-//! Replacing a member: by the leader itself, and by hand.
+//! Tests automatic and manual replacement of protection group members.
 
 use std::time::Duration;
 
@@ -73,7 +73,7 @@ async fn an_operator_replaces_a_living_node_step_by_step() {
     assert_eq!(client.begin_replacement(volume, pg, first, old).await.unwrap(), begun);
     let stale = client.begin_replacement(volume, pg, first, nodes[1]).await.unwrap_err();
     assert_eq!(stale, MetaError::StaleMembership { current: MembershipEpoch(2) });
-    // The old node lives: that is the operator's business.
+    // The old node is alive, but the leader must not revert a replacement that an operator started.
     sleep(Duration::from_millis(1200)).await;
     assert_eq!(group(&client).await.replacements.len(), 1);
     client.mark_created(volume, grant.epoch, (pg, MembershipEpoch(2)), &[new]).await.unwrap();

@@ -1,15 +1,15 @@
-//! An encrypted object.
+//! The format of an encrypted archive object.
 //!
 //! ```text
 //! 0..4    magic "SXA1"
 //! 4..8    version 1, u32
 //! 8..40   salt: random
-//! 40..    pieces: 4,096 bytes, encrypted, and a tag of 16 bytes behind them
+//! 40..    pieces: 4,096 encrypted bytes, each followed by a 16-byte tag
 //! ```
 //!
-//! The last piece is filled up with a byte 0x80 and zeros. The object's key comes from the volume's by HKDF-SHA256 with the salt and the
-//! object's name; pieces are encrypted by AES-256-GCM with their number as the nonce. So a piece that was changed, or that comes from
-//! another place or another object, is found.
+//! The last piece is padded with one 0x80 byte and zeros. The object's key is derived from the volume key by HKDF-SHA256, with the
+//! salt and the object's name. Each piece is encrypted with AES-256-GCM, with the piece number as the nonce. Decryption therefore
+//! detects a piece that was modified, moved, or copied from another object.
 
 use std::ops::Range;
 
@@ -19,28 +19,28 @@ use zeroize::Zeroizing;
 
 use super::VolumeKey;
 
-/// Magic and version.
+/// The magic and version at the start of every encrypted object.
 const BEGINS: [u8; 8] = *b"SXA1\x01\0\0\0";
 const SALT: usize = 32;
-/// Bytes in front of the first piece.
+/// The size in bytes of the header that precedes the first piece.
 pub(super) const HEADER: usize = BEGINS.len() + SALT;
-/// Bytes that are encrypted as one.
+/// The number of plaintext bytes that are encrypted as one unit.
 pub(super) const PIECE: usize = 4096;
 const TAG: usize = 16;
-/// The first byte behind an object's own.
+/// The byte that marks the end of the plaintext and the start of the padding.
 const END: u8 = 0x80;
 
-/// True for an object that begins as an encrypted one does. No document does, nor does a text.
+/// Whether `stored` starts with the magic of an encrypted object. No unencrypted document or text object does.
 pub(super) fn is_encrypted(stored: &[u8]) -> bool {
     stored.starts_with(&BEGINS)
 }
 
-/// The bytes that an object of so many takes.
+/// Returns the encrypted size of an object with `plain` bytes of plaintext.
 pub(super) fn stored_bytes(plain: usize) -> usize {
     HEADER + (plain / PIECE + 1) * (PIECE + TAG)
 }
 
-/// The pieces that have these bytes of an object, and where they are stored.
+/// Returns the numbers of the pieces that cover a plaintext byte range, and their byte range in the stored object.
 pub(super) fn places(range: &Range<u64>) -> (Range<u64>, Range<u64>) {
     let pieces = range.start / PIECE as u64..range.end.div_ceil(PIECE as u64);
     let at = |piece: u64| piece.saturating_mul((PIECE + TAG) as u64).saturating_add(HEADER as u64);
@@ -51,7 +51,7 @@ pub(super) fn places(range: &Range<u64>) -> (Range<u64>, Range<u64>) {
 pub(super) struct ObjectCipher(LessSafeKey);
 
 impl ObjectCipher {
-    /// That of an object that begins so; `None` if it is not encrypted.
+    /// Returns the cipher for the object with this header, or `None` if the object is not encrypted.
     pub(super) fn of(header: &[u8], key: &VolumeKey, object: &str) -> Option<ObjectCipher> {
         let salt = header.strip_prefix(&BEGINS)?.first_chunk::<SALT>()?;
         Some(ObjectCipher::new(key, salt, object))
@@ -65,7 +65,7 @@ impl ObjectCipher {
         ObjectCipher(LessSafeKey::new(key.expect("a key of 32 bytes is one of AES-256")))
     }
 
-    /// Decrypts whole pieces, of which `first` is the number of the first one; `None` if a bit of them is another.
+    /// Decrypts whole pieces, starting with piece number `first`. Returns `None` if authentication fails.
     pub(super) fn open(&self, first: u64, pieces: &[u8]) -> Option<Vec<u8>> {
         let mut plain = Vec::with_capacity(pieces.len());
         for (number, piece) in (first..).zip(pieces.chunks(PIECE + TAG)) {
@@ -93,17 +93,17 @@ fn nonce(piece: u64) -> Nonce {
     Nonce::assume_unique_for_key(nonce)
 }
 
-/// An object being encrypted.
+/// The state of an object's incremental encryption.
 pub(super) struct Sealing {
     cipher: ObjectCipher,
-    /// The next piece.
+    /// The number of the next piece.
     next: u64,
-    /// Bytes that fill no piece yet.
+    /// Buffered plaintext that does not yet fill a piece.
     rest: Vec<u8>,
 }
 
 impl Sealing {
-    /// Begins an object, with a key that no other one has.
+    /// Starts an object: derives a unique key from a random salt and appends the header to `out`.
     pub(super) fn begin(key: &VolumeKey, object: &str, out: &mut Vec<u8>) -> Sealing {
         let mut salt = [0; SALT];
         aws_lc_rs::rand::fill(&mut salt).expect("the system gives random bytes from its start on");
@@ -112,7 +112,7 @@ impl Sealing {
         Sealing { cipher: ObjectCipher::new(key, &salt, object), next: 0, rest: Vec::with_capacity(PIECE) }
     }
 
-    /// Adds the object's next bytes, and gives those that can be stored.
+    /// Adds plaintext, and appends each completed piece to `out` in encrypted form.
     pub(super) fn push(&mut self, mut bytes: &[u8], out: &mut Vec<u8>) {
         while self.rest.len() + bytes.len() >= PIECE {
             let (now, later) = bytes.split_at(PIECE - self.rest.len());
@@ -123,7 +123,7 @@ impl Sealing {
         self.rest.extend_from_slice(bytes);
     }
 
-    /// Ends the object. Nothing may be added behind it.
+    /// Pads and encrypts the last piece. Nothing may be added afterwards.
     pub(super) fn end(&mut self, out: &mut Vec<u8>) {
         self.rest.push(END);
         self.rest.resize(PIECE, 0);

@@ -1,16 +1,16 @@
-//! Encryption of what goes to an archive: a layer over any other archive. All formats above it stay as they are.
+//! Archive encryption, as a layer over any other archive. The formats above this layer are unaffected.
 //!
-//! | module | idea |
+//! | module | contents |
 //! | --- | --- |
-//! | `volume_key` | a volume's key: random, in the volume's folder, wrapped by the operator's |
-//! | `cipher` | an object in pieces, of which each is decrypted by itself |
-//! | `upload` | objects that come in parts |
+//! | `volume_key` | the random per-volume key, stored in the volume's folder and wrapped by the operator's key |
+//! | `cipher` | the object format: pieces that can be decrypted independently |
+//! | `upload` | multipart uploads |
 //!
-//! A volume is encrypted if there is a key in its folder. What must hold:
+//! A volume is encrypted if its folder contains a key. Invariants:
 //!
-//! - of a volume that is known to have a key nothing is made plain. What was made before stays as it is, and is read;
-//! - a key is in memory that is cleared when it is given up, and in no message;
-//! - nothing that is done depends on the random numbers that are drawn here: they are keys and salts.
+//! - Once a volume is known to have a key, none of its objects is written unencrypted. Older unencrypted objects stay readable.
+//! - Keys are held in memory that is zeroed when freed, and never appear in messages.
+//! - No control flow depends on the random numbers drawn here: they are used only as keys and salts.
 
 mod cipher;
 mod upload;
@@ -33,18 +33,18 @@ use upload::EncryptedUpload;
 use volume_key::VolumeKey;
 pub use volume_key::{ArchiveKey, change_key};
 
-/// Objects of which it is remembered how they are encrypted.
+/// The maximum number of objects whose cipher is cached.
 const OBJECTS_MAX: usize = 8192;
 
 type Volume = (ClusterId, VolumeId);
 
-/// See the module.
+/// An [`Archive`] that encrypts objects before storing them in another archive, and decrypts them when they are read.
 pub struct EncryptedArchive {
     inner: Rc<dyn Archive>,
     keys: Arc<[ArchiveKey]>,
-    /// `None` for plain ones.
+    /// Cached volume keys; `None` for an unencrypted volume.
     volumes: RefCell<BTreeMap<Volume, Option<VolumeKey>>>,
-    /// Objects of encrypted volumes that were read in part; `None` for those that are older than the volume's key.
+    /// Cached ciphers for range reads of encrypted volumes; `None` for an unencrypted object that predates the volume's key.
     objects: RefCell<BTreeMap<String, Option<Rc<ObjectCipher>>>>,
 }
 
@@ -55,8 +55,8 @@ impl std::fmt::Debug for EncryptedArchive {
 }
 
 impl EncryptedArchive {
-    /// Over `inner`, with the operator's keys: the first one wraps those of new volumes, and each opens what it protects. Without any,
-    /// plain volumes alone can be read and written.
+    /// Wraps `inner`, using the operator's keys. The first key wraps the keys of new volumes; every key is tried for unwrapping.
+    /// With no keys, only unencrypted volumes can be read and written.
     #[must_use]
     pub fn new(inner: Rc<dyn Archive>, keys: Arc<[ArchiveKey]>) -> EncryptedArchive {
         EncryptedArchive { inner, keys, volumes: RefCell::default(), objects: RefCell::default() }
@@ -73,7 +73,7 @@ impl EncryptedArchive {
         Ok(key)
     }
 
-    /// The key of the volume in whose folder the object is; `None` where it has none.
+    /// Returns the key of the volume that `object` belongs to, or `None` if the volume has no key.
     async fn key_of(&self, object: &str) -> Result<Option<VolumeKey>, ArchiveError> {
         let Some(volume) = volume_of(object).filter(|_| !self.keys.is_empty()) else { return Ok(None) };
         let known = self.volumes.borrow().get(&volume).cloned();
@@ -91,7 +91,7 @@ impl EncryptedArchive {
             Some(None) => (None, None),
             Some(cipher) => (cipher, Some(self.inner.read(object, stored).await)),
             None => {
-                // Both at once: an archive in a cloud takes long for each.
+                // Read the header and the pieces concurrently, because each request to a cloud object store is slow.
                 let header = self.inner.read(object, 0..HEADER as u64);
                 let (header, read) = join(header, self.inner.read(object, stored)).await;
                 (self.note(object, ObjectCipher::of(&header?, &key, object)), Some(read))
@@ -122,7 +122,7 @@ impl EncryptedArchive {
             return Ok(stored);
         };
         let key = match self.key_of(object).await? {
-            // It may have got one since it was looked for.
+            // The volume may have been given a key since the cached lookup.
             None => self.look_up(volume).await?,
             key => key,
         };
@@ -132,7 +132,7 @@ impl EncryptedArchive {
     }
 
     async fn make(&self, object: &str, bytes: Bytes) -> Result<(), ArchiveError> {
-        // In an object without bytes there is nothing to hide.
+        // Empty objects are not encrypted, since they have no contents to protect.
         let key = if bytes.is_empty() { None } else { self.key_of(object).await? };
         let Some(key) = key else { return self.inner.create(object, bytes).await };
         let mut stored = Vec::with_capacity(cipher::stored_bytes(bytes.len()));
@@ -161,7 +161,7 @@ impl EncryptedArchive {
 }
 
 fn damaged(object: &str) -> ArchiveError {
-    let why = "its bytes are not those that were encrypted under this name".to_owned();
+    let why = "decryption failed: the object was modified or renamed".to_owned();
     ArchiveError::Damaged { object: object.to_owned(), why }
 }
 

@@ -1,4 +1,4 @@
-//! The encrypted archive against a plain one in memory: what it gives back, what it hides, and what it refuses.
+//! Tests the encrypted archive on top of an in-memory archive: round trips, confidentiality and tamper detection.
 
 use super::*;
 use crate::archive::{Fault, MemoryArchive, Operation, PART};
@@ -15,7 +15,7 @@ fn key(byte: u8) -> ArchiveKey {
     ArchiveKey::new(&[byte; 32])
 }
 
-/// A view of the archive with these keys.
+/// Returns an encrypting layer over `archive` that uses the given operator keys.
 fn with(archive: &Rc<MemoryArchive>, keys: &[u8]) -> EncryptedArchive {
     EncryptedArchive::new(archive.clone(), keys.iter().map(|byte| key(*byte)).collect())
 }
@@ -52,7 +52,7 @@ fn every_part_of_an_object_is_read_as_it_was_written_and_nothing_else_is() {
                 archive.spoil(&object, |bytes| bytes[at] ^= 4);
             }
         }
-        // One object's bytes in the place of another's.
+        // Replace one object's bytes with those of another object.
         let (one, other) = (group().object("of-4096"), group().object("of-4097"));
         let taken = archive.read(&one, 0..8264).await.expect("read");
         archive.spoil(&other, |bytes| *bytes = taken.to_vec());
@@ -93,7 +93,7 @@ fn a_volume_that_becomes_encrypted_keeps_its_past_and_is_never_plain_again() {
             let head = archive.read(name, 0..4).await.expect("read");
             assert_eq!(&head[..], b"SXA1", "{name} is plain");
         }
-        // With the right key all of it is read, by whoever comes later.
+        // A new reader with the right key can read both the old and the new objects.
         for keys in [&[1][..], &[9, 1]] {
             let reader = with(&archive, keys);
             let verified = verify(&reader, group()).await.expect("readable").expect("it has a list");
@@ -137,7 +137,7 @@ fn of_two_keys_that_are_made_at_once_one_counts() {
         let (one, other) = (with(&archive, &[1]), with(&archive, &[1]));
         assert_eq!(one.protects(volume()).await, Ok(false));
         assert_eq!(other.protects(volume()).await, Ok(false));
-        // The answer to the first one is lost.
+        // The response to the first create request is lost.
         let mut lost = [Fault::LostAnswer].into_iter();
         archive.set_faults(move |operation| match operation {
             Operation::Create(_) => lost.next(),

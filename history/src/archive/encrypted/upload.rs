@@ -1,4 +1,4 @@
-//! An encrypted object that comes in parts: they leave here in parts of the length that stores want.
+//! Encrypts a multipart upload, and regroups the ciphertext into parts of the size that object stores require.
 
 use bytes::Bytes;
 
@@ -9,7 +9,7 @@ use crate::archive::{Answer, ArchiveError, PART, Upload};
 pub(super) struct EncryptedUpload<'a> {
     upload: Box<dyn Upload + 'a>,
     sealing: Sealing,
-    /// Bytes that were not sent yet.
+    /// Encrypted bytes that have not been sent yet.
     ready: Vec<u8>,
 }
 
@@ -20,7 +20,7 @@ impl<'a> EncryptedUpload<'a> {
         EncryptedUpload { upload, sealing, ready }
     }
 
-    /// Sends whole parts.
+    /// Uploads every complete part in the buffer.
     async fn send(&mut self) -> Result<(), ArchiveError> {
         while self.ready.len() >= PART {
             let rest = self.ready.split_off(PART);

@@ -1,5 +1,5 @@
-//! The key of a volume's objects. It is random, and lies in the volume's folder wrapped by the operator's key (RFC 3394). Another key of
-//! the operator means that this one small object is made anew, and nothing else.
+//! The key that encrypts a volume's archive objects. It is random, and is stored in the volume's folder, wrapped by the operator's
+//! key (RFC 3394). Rotating the operator's key rewrites only that one small object.
 
 use std::rc::Rc;
 
@@ -12,10 +12,10 @@ use crate::list::{DocumentError, Newest, WrappedKey, newest, publish};
 use crate::name::{ObjectName, volume_folder};
 
 const BYTES: usize = 32;
-/// What wrapping adds: a check that tells a wrong key.
+/// The size of a wrapped key. Wrapping adds an 8-byte integrity check, which detects a wrong operator key.
 const WRAPPED: usize = BYTES + 8;
 
-/// An operator's key for archives.
+/// An operator's key-encryption key, which wraps the volume keys in an archive.
 pub struct ArchiveKey(Zeroizing<[u8; BYTES]>);
 
 impl std::fmt::Debug for ArchiveKey {
@@ -25,7 +25,6 @@ impl std::fmt::Debug for ArchiveKey {
 }
 
 impl ArchiveKey {
-    /// The key of these bytes.
     #[must_use]
     pub fn new(bytes: &[u8; BYTES]) -> ArchiveKey {
         ArchiveKey(Zeroizing::new(*bytes))
@@ -39,7 +38,7 @@ impl ArchiveKey {
         WrappedKey::new(hex::encode(wrapped))
     }
 
-    /// The volume's key, if this one protects it.
+    /// Unwraps a volume key. Returns `None` if it was wrapped by a different operator key.
     fn unwrap(&self, wrapped: &[u8; WRAPPED]) -> Option<VolumeKey> {
         let mut key = Zeroizing::new([0; BYTES]);
         let done =
@@ -48,7 +47,7 @@ impl ArchiveKey {
     }
 }
 
-/// See the module.
+/// The unwrapped key that encrypts one volume's archive objects.
 #[derive(Clone)]
 pub(super) struct VolumeKey(Rc<Zeroizing<[u8; BYTES]>>);
 
@@ -57,7 +56,7 @@ impl VolumeKey {
         &self.0[..]
     }
 
-    /// The volume's key, which one of the operator's protects; `None` if the volume is plain.
+    /// Reads the volume's key and unwraps it with one of `keys`. Returns `None` if the volume is not encrypted.
     pub(super) async fn find(
         archive: &dyn Archive,
         volume: Volume,
@@ -67,7 +66,7 @@ impl VolumeKey {
         found.map(|found| open(&found.document, volume, keys)).transpose()
     }
 
-    /// Makes the key of a volume that has none.
+    /// Generates and stores a key for a volume that has none.
     pub(super) async fn make(
         archive: &dyn Archive,
         volume: Volume,
@@ -82,7 +81,7 @@ impl VolumeKey {
         if publish(archive, &volume, 1, &first.wrap(&key)).await.map_err(of_archive)? {
             return Ok(key);
         }
-        // Another node was first.
+        // Another node stored a key first, so use that key.
         let found = VolumeKey::find(archive, volume, keys).await?;
         found.ok_or_else(|| ArchiveError::KeyGone { folder: volume_folder(volume.0, volume.1) })
     }
@@ -93,7 +92,7 @@ async fn newest_key(
     volume: Volume,
 ) -> Result<Option<Newest<WrappedKey>>, ArchiveError> {
     let found = match newest::<WrappedKey>(archive, &volume).await {
-        // It was wrapped anew since the folder was listed.
+        // The key was rotated after the folder was listed, so list it again.
         Err(DocumentError::Archive(ArchiveError::Missing { .. })) => {
             newest::<WrappedKey>(archive, &volume).await
         }
@@ -122,7 +121,8 @@ fn of_archive(error: DocumentError) -> ArchiveError {
     }
 }
 
-/// Has the operator's key `new` protect a volume that one of `old` protects, in `archive` as it is stored. False if the volume is plain.
+/// Rotates the operator's key: unwraps the volume's key with one of `old` and rewraps it with `new`. `archive` must be the
+/// underlying store, without the encryption layer. Returns false if the volume is not encrypted.
 pub async fn change_key(
     archive: &dyn Archive,
     volume: Volume,

@@ -1,4 +1,4 @@
-//! Branches and exchanged names, by example; and what must hold of them in every history.
+//! Tests branches and name swaps, and checks their invariants in random command sequences.
 
 use sextant_redo::{Copying, Lsn};
 
@@ -22,7 +22,7 @@ pub(super) fn command(name: &str, lsn: u64, alive: BTreeSet<NodeId>) -> Command 
     }
 }
 
-/// Aims at two volumes that exist, mostly under their newest epochs.
+/// Redirects a name swap to two existing volumes, usually at their current epochs.
 pub(super) fn aim(state: &MetaState, command: &mut Command) {
     let Command::ExchangeNames { a, b } = command else { return };
     for known in [a, b] {
@@ -34,7 +34,7 @@ pub(super) fn aim(state: &MetaState, command: &mut Command) {
     }
 }
 
-/// Of two states, one command apart.
+/// Checks the branch and name invariants between the states before and after one command.
 pub(super) fn check_step(before: &MetaState, after: &MetaState, command: &Command) {
     let names: BTreeSet<&str> = after.volumes.values().map(|volume| volume.name.as_str()).collect();
     assert_eq!(names.len(), after.volumes.len(), "names are unique");
@@ -50,7 +50,7 @@ pub(super) fn check_step(before: &MetaState, after: &MetaState, command: &Comman
             matches!(command, Command::ForgetOrigin { volume, epoch } if (volume, epoch) == (id, &old.epoch));
         let done = old.origin.clone().map(|origin| Origin { copying: Copying::Done, ..origin });
         assert!(old.origin == new.origin || (forgotten && new.origin == done));
-        // What is known of a name does not go back while there is a volume of it.
+        // The epoch seen under a name never decreases while a volume has that name.
         let named = after.volume_named(&old.name).map(|id| after.volumes[&id].epoch);
         assert!(named.is_some_and(|epoch| epoch >= old.epoch), "{} by {command}", old.name);
     }

@@ -1,10 +1,10 @@
-//! Dropping volumes and giving copies up, by example; and what must hold of it in every history.
+//! Tests dropping volumes and deleting stale segments, and checks their invariants in random command sequences.
 
 use super::*;
 
 const AT: PgId = PgId(0);
 
-/// Aims at nodes that left a group, mostly under its current epoch.
+/// Redirects a `CopyGone` command to a former member of a group, usually at the current membership epoch.
 pub(super) fn aim(state: &MetaState, command: &mut Command) {
     let Command::CopyGone { volume, pg, membership, node } = command else { return };
     let Ok(group) = state.group((*volume, *pg)) else { return };
@@ -16,7 +16,7 @@ pub(super) fn aim(state: &MetaState, command: &mut Command) {
     }
 }
 
-/// Of two states, one command apart.
+/// Checks the invariants of dropped volumes and segments between the states before and after one command.
 pub(super) fn check_step(before: &MetaState, after: &MetaState, command: &Command) {
     assert!(before.dropped.is_subset(&after.dropped), "what was dropped stays known as dropped");
     for (id, old) in &before.volumes {
@@ -106,7 +106,7 @@ fn a_node_whose_copy_is_gone_can_be_chosen_again_under_another_writer() {
         matches!(refused, Err(MetaError::NotEnoughNodes { .. })),
         "the writer may have missed that it left"
     );
-    // Its writer confirms the members of now, and no others; or there is another writer.
+    // The node can return once the writer confirms exactly the current members, or once there is a new writer.
     let known = |membership| {
         let (epoch, membership) = (VolumeEpoch(1), MembershipEpoch(membership));
         Command::MembersKnown { volume, epoch, pg: AT, membership }
@@ -128,7 +128,7 @@ fn a_node_whose_copy_is_gone_can_be_chosen_again_under_another_writer() {
     assert_eq!(state.apply(900, &gone(3)).0, Ok(Applied::Done), "of a member it says nothing");
     assert_eq!(state, before);
 
-    // A late word about the copy that is gone says nothing of the one that is not made yet.
+    // A late report about the deleted segment must not mark the new segment as created.
     let mark = |membership| {
         let membership = Some(MembershipEpoch(membership));
         Command::MarkCreated { volume, epoch, pg: AT, membership, nodes: vec![old] }

@@ -1,10 +1,10 @@
-//! Encrypted volumes and the nodes that may hold them.
+//! Tests the placement of encrypted volumes.
 
 use sextant_redo::Feature;
 
 use super::*;
 
-/// Nodes of `state` that stand first in their zones, `of` in each.
+/// Returns the first `of` nodes of each zone.
 fn first_in_zones(state: &MetaState, of: usize) -> BTreeSet<NodeId> {
     let zone =
         |az: u16| state.nodes.iter().filter(move |(_, node)| node.az == AzId(az)).map(|(id, _)| *id).take(of);
@@ -35,7 +35,7 @@ fn copies_of_an_encrypted_volume_lie_on_nodes_that_encrypt() {
     assert!(refused.is_retryable() && refused.to_string().contains("encrypt"), "{refused}");
     assert!(state.encryption.is_empty() && state.volumes.is_empty());
 
-    // The nodes that encrypt hold more than the others already, which would be chosen otherwise.
+    // The encrypting nodes already hold more segments, so placement by load alone would choose the other nodes.
     let three = first_in_zones(&state, 3);
     create(&mut state, 101, "plain").unwrap();
     for node in &three {
@@ -52,7 +52,8 @@ fn copies_of_an_encrypted_volume_lie_on_nodes_that_encrypt() {
     let volume = state.volume_info(volume.id).unwrap();
     assert_eq!((volume.pgs.len(), members(&volume).is_subset(&three)), (4, true));
 
-    // Repair keeps to it: one of three in the zone is free, then none, though a plain one is.
+    // Replacement also uses only encrypting nodes: first one of the zone's three is free, then none, although an unencrypted node
+    // is.
     let old = volume.pgs[0].members[0].node;
     let new = state.successor((volume.id, PgId(0)), old, &all(&state)).unwrap();
     assert!(three.contains(&new));

@@ -1,4 +1,4 @@
-//! Nodes that are drained and removed.
+//! Tests draining and removing storage nodes.
 
 use super::*;
 
@@ -20,7 +20,7 @@ fn a_draining_node_gets_no_copies_unless_nobody_else_can() {
     state.apply(index + 2, &drain(spare, true)).0.unwrap();
     assert!(matches!(succeeds(&state), Err(MetaError::NotEnoughNodes { .. })));
 
-    // It has the least, and would be the first choice.
+    // The draining node has the fewest segments, so it would otherwise be the first choice.
     let add = |state: &mut MetaState, pg: u32, alive: BTreeSet<NodeId>| {
         let add = Command::AddPg { volume: volume.id, epoch: VolumeEpoch(1), pg: PgId(pg), alive };
         let Ok(Applied::Volume(grown)) = state.apply(index + 2 + u64::from(pg), &add).0 else {

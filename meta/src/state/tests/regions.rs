@@ -1,4 +1,4 @@
-//! Volumes that follow others in other regions, by example.
+//! Tests the state changes of cross-region replication.
 
 use sextant_redo::Lsn;
 
@@ -76,7 +76,7 @@ fn a_volume_with_data_follows_once_it_is_known_to_be_a_beginning() {
     );
     let begins = RegionChange::Begins { epoch, lsn: Lsn(400) };
     change(&mut state, index + 5, volume.id, begins).unwrap();
-    // The other region's addresses may change, and it stays what it is.
+    // The upstream's addresses may change without resetting the follower.
     let again = change(&mut state, index + 6, volume.id, follow(9)).unwrap();
     assert_eq!(again.region.follows, Some(upstream(9, Some(400))));
     assert!(change(&mut state, index + 7, volume.id, follow(8)).is_err(), "one at a time");

@@ -1,10 +1,10 @@
-//! Replacing members, by example; and what must hold of it in every history.
+//! Tests replacing protection group members, and checks the invariants in random command sequences.
 
 use super::*;
 
 const AT: PgId = PgId(0);
 
-/// Aims at members that exist and at what is under way: `old` becomes one of them, and mostly the current epoch is named.
+/// Redirects a replacement command to existing members and replacements in progress, usually at the current membership epoch.
 pub(super) fn aim(state: &MetaState, command: &mut Command) {
     let (Command::BeginReplacement { volume, pg, .. }
     | Command::MarkHydrated { volume, pg, .. }
@@ -40,7 +40,7 @@ pub(super) fn aim(state: &MetaState, command: &mut Command) {
     }
 }
 
-/// Of one group at any time.
+/// Checks the invariants that a protection group must satisfy at all times.
 pub(super) fn check(state: &MetaState, group: &PgRecord) {
     assert!(group.replacements.len() <= REPLACEMENTS_MAX);
     let seats: Vec<NodeId> = group.members[..6].iter().map(|member| member.node).collect();
@@ -52,7 +52,7 @@ pub(super) fn check(state: &MetaState, group: &PgRecord) {
     assert!(group.members.iter().all(|member| !group.former.contains(&member.node)));
 }
 
-/// Of two states of one group, one command apart.
+/// Checks the invariants between a group's states before and after one command.
 pub(super) fn check_step(old: &PgRecord, new: &PgRecord) {
     let nodes = |group: &PgRecord| group.members.iter().map(|member| member.node).collect::<Vec<_>>();
     let moved = nodes(old) != nodes(new);
@@ -73,7 +73,7 @@ struct Cluster {
 }
 
 impl Cluster {
-    /// Three nodes a zone, an opened volume whose segments exist.
+    /// Creates a cluster with three nodes per zone and an open volume whose segments exist.
     fn new() -> Cluster {
         let (mut state, index) = cluster(3);
         let volume = create(&mut state, index, "v").unwrap().id;
@@ -245,7 +245,7 @@ fn only_a_living_node_of_the_zone_succeeds() {
     assert!(refused(cluster.state.successor((cluster.volume, AT), new, &alive)), "no member");
 }
 
-/// Log entries and a snapshot as they were written before members could be replaced.
+/// Log entries and snapshots written before member replacement existed must still be readable.
 #[test]
 fn what_was_written_before_is_still_read() {
     let entry = r#"{"AddPg":{"volume":9,"epoch":1,"pg":1,"alive":[2,3,4,5,6,7]}}"#;

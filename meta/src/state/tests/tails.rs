@@ -1,8 +1,8 @@
-//! Volumes of full segments and tails: where they go, who succeeds them, how they are stored.
+//! Tests the placement, replacement and serialization of volumes with full and tail segments.
 
 use super::*;
 
-/// In each zone a full segment and a tail, and so in every choice between members and successors.
+/// Checks that each zone has one full segment and one tail, in every combination of members and successors.
 pub(super) fn check(state: &MetaState, volume: &VolumeRecord, pg: &PgRecord) {
     let zone = |node: &NodeId| state.nodes[node].az;
     for az in (0..AZS as u16).map(AzId) {
@@ -34,7 +34,7 @@ fn full_segments_take_turns_with_tails() {
     assert_eq!(full_nodes(&grown).into_iter().collect::<BTreeSet<_>>(), all(&state), "one each");
 }
 
-/// A zone may lack one of its nodes while the volume grows: pages are served by those who are there.
+/// If a node is down while the volume grows, it gets the tail segment, so that the live node serves pages.
 #[test]
 fn a_node_that_is_away_becomes_the_tail() {
     for away in 0..2 {
@@ -60,7 +60,7 @@ fn a_tail_is_succeeded_by_a_tail() {
     let (mut state, index) = cluster(3);
     let volume = create_of(&mut state, index, "v", Segments::FullTail).unwrap().id;
     let members = state.volumes[&volume].pgs[0].members.clone();
-    // In zones of their own: each has one node to spare.
+    // Pick the members from different zones, because each zone has only one spare node.
     let of = |zone: usize, kind| {
         let mut there = members[zone * COPIES_PER_AZ..][..COPIES_PER_AZ].iter();
         there.find(|member| member.kind == kind).map(|member| member.node).unwrap()
@@ -74,7 +74,7 @@ fn a_tail_is_succeeded_by_a_tail() {
     }
 }
 
-/// What was stored and sent before there were tails is read, and what has none is stored and sent as it was then.
+/// Data from before tail segments existed is still readable, and volumes without tails are still serialized in the old form.
 #[test]
 fn six_full_segments_are_written_as_ever() {
     let old = r#"{"CreateVolume":{"name":"v","geometry":{"pages_per_pg":16},"alive":[1]}}"#;
