@@ -1,39 +1,40 @@
-//! A process's monotonic clock. It starts anywhere, runs like the others', leaps ahead (a suspended machine, a live
-//! migration) or stands still for a while, and never goes back: that much every kernel keeps. No two are compared.
+//! A simulated process's monotonic clock. It starts at an arbitrary value, runs at the common rate, and can jump ahead (a
+//! suspended machine, a live migration) or stop for a while. As in every kernel, it never goes back. Clocks of different processes
+//! are never compared.
 
 use crate::schedule::Time;
 
-/// See the module.
+/// A monotonic clock that can jump ahead or stop.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Clock {
-    /// What it shows at `since`, and before that.
+    /// The clock's reading at and before `since`.
     base: Time,
-    /// It runs from then on.
+    /// The simulated time from which the clock runs.
     since: Time,
 }
 
 impl Clock {
-    /// A clock that shows `base` when a run begins.
+    /// Creates a clock that reads `base` at the start of the run.
     pub(crate) fn ahead(base: Time) -> Clock {
         Clock { base, since: 0 }
     }
 
-    /// What it shows.
+    /// Returns the clock's reading at simulated time `now`.
     pub(crate) fn read(&self, now: Time) -> Time {
         self.base + now.saturating_sub(self.since)
     }
 
-    /// It leaps ahead.
+    /// Moves the clock forward by `by`.
     pub(crate) fn leap(&mut self, now: Time, by: Time) {
         *self = Clock { base: self.read(now) + by, since: self.since.max(now) };
     }
 
-    /// It stands still for so long.
+    /// Stops the clock for `length`.
     pub(crate) fn stop(&mut self, now: Time, length: Time) {
         *self = Clock { base: self.read(now), since: now + length };
     }
 
-    /// It runs again.
+    /// Restarts a stopped clock.
     pub(crate) fn run(&mut self, now: Time) {
         *self = Clock { base: self.read(now), since: now };
     }

@@ -1,5 +1,5 @@
-//! Runs the tasks of one process: those that are awake in the order in which they woke, each until it waits, all on the
-//! caller's thread. What a task waits for is an event of the schedule or another task, so a seed means one order.
+//! A single-threaded executor for the tasks of one simulated process. It polls tasks in the order in which they were woken. Tasks
+//! wait only for scheduled events or other tasks, so a seed determines the order.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
@@ -10,7 +10,7 @@ use sextant_segment_store::disk::LocalFuture;
 
 type Task = LocalFuture<'static, ()>;
 
-/// Tasks that are awake. Wakers must be able to cross threads, though these never do.
+/// The queue of runnable tasks. It has a mutex only because wakers must be thread-safe.
 #[derive(Default)]
 struct Awake(Mutex<VecDeque<u64>>);
 
@@ -38,7 +38,7 @@ impl Wake for TaskWaker {
     }
 }
 
-/// See the module.
+/// The executor for the tasks of one simulated process.
 #[derive(Default)]
 pub(crate) struct Executor {
     tasks: RefCell<BTreeMap<u64, (Task, Waker)>>,
@@ -56,10 +56,10 @@ impl Executor {
         self.awake.push(number);
     }
 
-    /// Runs until every task waits.
+    /// Polls tasks until none is runnable.
     pub(crate) fn run(&self) {
         while let Some(number) = self.awake.pop() {
-            // Taken out while it runs: it may spawn others.
+            // Remove the task from the map while polling it, because it may spawn other tasks.
             let Some((mut task, waker)) = self.tasks.borrow_mut().remove(&number) else { continue };
             if task.as_mut().poll(&mut Context::from_waker(&waker)).is_pending() {
                 self.tasks.borrow_mut().insert(number, (task, waker));
@@ -67,12 +67,12 @@ impl Executor {
         }
     }
 
-    /// Tasks that have not ended.
+    /// Returns the number of unfinished tasks.
     pub(crate) fn len(&self) -> usize {
         self.tasks.borrow().len()
     }
 
-    /// Ends the process: every task stops where it waits.
+    /// Simulates killing the process by dropping all tasks.
     pub(crate) fn kill(&self) {
         drop(self.tasks.take());
         while self.awake.pop().is_some() {}

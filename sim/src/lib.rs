@@ -1,24 +1,24 @@
-//! A simulator that tries to break the protocol: the real storage nodes and storage drivers and the core of the metadata service
-//! on one thread, in virtual time, under the faults of disks, networks and processes, all drawn from one seed.
+//! A deterministic simulator for the storage protocol. It runs the real storage nodes, storage drivers and metadata state machine
+//! on one thread in virtual time, with disk, network and process faults derived from one seed.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`rng`], [`schedule`], `clock` | randomness, virtual time, the clocks of processes |
-//! | [`profile`] | what a seed draws: cluster, workload, which faults exist |
-//! | `archive` | the archive that storage nodes write the history to, and branches read |
-//! | [`disk`] | a disk that tears, loses, lies and fills up, behind the storage server's seam |
-//! | `executor` | the tasks of one process |
-//! | `node` | storage node: the server's own shell over that disk and a host in virtual time |
-//! | `meta` | metadata state machine and leases |
-//! | `writer` | writer: the storage driver over a machine, a network and a metadata service in virtual time; its client |
-//! | [`invariants`] | what must hold, one file each; a crate of its own, which `sextant verify` uses, too |
-//! | [`model`] | what the volume must hold, naively |
-//! | [`scenario`] | scripted runs over the same world |
-//! | `world` | events, network, faults, the two phases of a run |
-//! | [`mutant`] | bugs put back, to prove the harness |
+//! | [`rng`], [`schedule`], `clock` | randomness, virtual time and per-process clocks |
+//! | [`profile`] | the cluster, workload and faults that a seed selects |
+//! | `archive` | the archive that storage nodes write and branches read |
+//! | [`disk`] | a simulated disk with torn, lost and corrupted writes and disk-full errors |
+//! | `executor` | the task executor of one process |
+//! | `node` | the real storage server on a simulated disk and host |
+//! | `meta` | the metadata state machine and leases |
+//! | `writer` | the real storage driver on a simulated machine, network and metadata service, and its client |
+//! | [`invariants`] | the invariant checks, in a separate crate that `sextant verify` also uses |
+//! | [`model`] | a naive model of the volume's expected contents |
+//! | [`scenario`] | scripted runs in the same simulated world |
+//! | `world` | events, the network, faults, and the two phases of a run |
+//! | [`mutant`] | deliberate bugs that the simulator must detect |
 //!
-//! What must hold: the same seed gives the same run, event by event, on every machine. So no clock, no hash order, no
-//! floating point, no thread in here.
+//! Invariant: a seed produces the same events on every machine. This crate must therefore not use real clocks, hash iteration
+//! order, floating point or threads.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 

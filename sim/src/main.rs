@@ -1,4 +1,4 @@
-//! `sextant-sim`: runs seeds, replays one, plays scenarios, tries the mutants.
+//! `sextant-sim` runs a range of seeds, replays one seed, plays scenarios, or tests that mutants are detected.
 
 mod report;
 
@@ -16,10 +16,10 @@ struct Arguments {
     /// Seeds to run, as FROM..TO.
     #[arg(long, value_parser = range, default_value = "0..200")]
     seeds: (u64, u64),
-    /// Run this seed alone.
+    /// Run only this seed.
     #[arg(long)]
     seed: Option<u64>,
-    /// Play this scenario alone.
+    /// Play only this scenario.
     #[arg(long, value_parser = named)]
     scenario: Option<&'static Scenario>,
     /// Play all scenarios.
@@ -28,13 +28,13 @@ struct Arguments {
     /// Print the events of the seed or scenario.
     #[arg(long)]
     trace: bool,
-    /// Run with this bug put back.
+    /// Run with this deliberate bug enabled.
     #[arg(long)]
     mutant: Option<Mutant>,
-    /// Try every mutant on the seeds and then on the scenarios until one catches it; fails when one survives.
+    /// Run every mutant on the seeds and then the scenarios until it is detected; fail if a mutant is never detected.
     #[arg(long)]
     mutants: bool,
-    /// Threads; each runs seeds of its own.
+    /// The number of threads, each of which runs different seeds.
     #[arg(long, default_value_t = std::thread::available_parallelism().map_or(1, |n| n.get()))]
     jobs: usize,
 }
@@ -55,7 +55,7 @@ fn named(name: &str) -> Result<&'static Scenario, String> {
 
 fn main() -> ExitCode {
     let Arguments { seeds, seed, scenario, scenarios, trace, mutant, mutants, jobs } = Arguments::parse();
-    // A panic is a finding, reported with its seed.
+    // Silence the panic hook: a panic is reported as a failure, with its seed.
     std::panic::set_hook(Box::new(|_| {}));
     let options = Options { mutant, trace, jobs: jobs.max(1) };
     let clean = match (seed, scenario) {

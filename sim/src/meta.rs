@@ -1,7 +1,7 @@
-//! The metadata service: three members with the real state machine and the real leases, over a log that a quorum has
-//! agreed on (Raft itself is tested in `meta/tests`). Members apply the log late, but the leader has applied all of it
-//! before it answers. A member that lost the lead and does not know it answers no request, for it has no quorum. A new leader
-//! knows of no renewal. At the end all members must be equal (invariant I10).
+//! The simulated metadata service: three members with the real state machine and leases, sharing an already committed log (Raft
+//! itself is tested in `meta/tests`). Followers apply the log late, but the leader applies all of it before responding. A deposed
+//! leader that still believes it leads responds to nothing, because it has no quorum. A new leader knows of no earlier lease
+//! renewals. At the end all members must have equal state (invariant I10).
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -20,27 +20,27 @@ use crate::clock::Clock;
 use crate::mutant::Mutant;
 use crate::schedule::Time;
 
-/// The cluster of every run.
+/// The cluster ID used in every run.
 pub(crate) const CLUSTER: ClusterId = ClusterId(0x5e);
-/// The first volume of every run.
+/// The name of the first volume of every run.
 pub(crate) const NAME: &str = "bank";
 /// Length of a writer's lease.
 pub(crate) const LEASE: Duration = Duration::from_millis(1000);
 const PORT: u16 = 1000;
 
-/// What the metadata service is asked.
+/// A request to the simulated metadata service.
 #[derive(Debug, Clone)]
 pub(crate) enum Question {
-    /// The volume of that name.
+    /// Looks up a volume by name.
     Named(String),
-    /// Something of this volume.
+    /// A request about the given volume.
     Of(VolumeId, MetaRequest),
 }
 
-/// What a writer asks, or an operator: [`MetaRequest::BeginReplacement`], [`MetaRequest::RevertReplacement`] and
-/// [`MetaRequest::DropVolume`] come from outside; the writer notices the first by [`Question::Named`], brings the successor
-/// up to date and does the rest. [`MetaRequest::CopyGone`] is a storage node's. New volumes get the shape of the one
-/// that is asked of.
+/// A request about one volume, usually from its writer. An operator sends [`MetaRequest::BeginReplacement`],
+/// [`MetaRequest::RevertReplacement`] and [`MetaRequest::DropVolume`]. The writer discovers a replacement through
+/// [`Question::Named`], brings the new copy up to date and completes the change. A storage node sends [`MetaRequest::CopyGone`]. A
+/// new volume inherits the geometry and segment kinds of the volume that the request addresses.
 #[derive(Debug, Clone)]
 pub(crate) enum MetaRequest {
     Acquire { instance: String },
@@ -61,17 +61,17 @@ pub(crate) enum MetaRequest {
     Region(RegionChange),
 }
 
-/// What it is told.
+/// A successful response of the metadata service.
 #[derive(Debug, Clone)]
 pub(crate) enum MetaReply {
     Granted(Grant),
-    /// Under this epoch, which is the current one.
+    /// The lease was renewed under this epoch, which is current.
     Renewed(VolumeEpoch),
     Volume(VolumeInfo),
     Done,
 }
 
-/// Members of the metadata group.
+/// The number of members in the metadata group.
 pub(crate) const MEMBERS: usize = 3;
 
 struct Member {
@@ -83,7 +83,7 @@ struct Member {
 }
 
 impl Member {
-    /// Applies the log; the last outcome.
+    /// Applies the outstanding log entries and returns the outcome of the last one.
     fn catch_up(&mut self, log: &[Command]) -> Option<Result<Applied, MetaError>> {
         let mut last = None;
         for (at, command) in log.iter().enumerate().skip(self.applied) {
@@ -99,17 +99,17 @@ impl Member {
     }
 }
 
-/// See the module.
+/// The simulated metadata group.
 pub(crate) struct Meta {
     log: Vec<Command>,
     members: Vec<Member>,
     leader: usize,
     term: u64,
-    /// A member that led before and believes that it still does.
+    /// A former leader that believes it still leads.
     deposed: Option<usize>,
-    /// The one that is played: it has a supervisor, and is compared in the end.
+    /// The volume under test. It has a supervisor and is verified at the end of the run.
     pub(crate) volume: VolumeId,
-    /// Nodes by their index in the run.
+    /// Node IDs, by node index in the run.
     pub(crate) nodes: Vec<NodeId>,
     mutant: Option<Mutant>,
 }
@@ -118,7 +118,7 @@ fn addr(node: usize) -> SocketAddr {
     (Ipv4Addr::LOCALHOST, PORT + node as u16).into()
 }
 
-/// The index in the run of the node with this address.
+/// Returns the index of the node with this address.
 pub(crate) fn node_at(addr: SocketAddr) -> usize {
     usize::from(addr.port() - PORT)
 }
@@ -181,14 +181,14 @@ impl Meta {
         Ok(())
     }
 
-    /// The leader has a command agreed on and applies it.
+    /// Commits a command and applies it on the leader.
     fn apply(&mut self, command: Command) -> Result<Applied, MetaError> {
         self.log.push(command);
         let outcome = self.members[self.leader].catch_up(&self.log);
         outcome.unwrap_or_else(|| Err(MetaError::Refused { reason: "nothing was applied".into() }))
     }
 
-    /// Another member leads from now on. The one before knows it at once.
+    /// Makes `member` the leader. The previous leader learns of it immediately.
     pub(crate) fn elect(&mut self, member: usize, now: Time) {
         self.term += 1;
         self.leader = member;
@@ -199,34 +199,34 @@ impl Meta {
         leader.promotions.step_down();
     }
 
-    /// The next member leads from now on, and the one before does not know it.
+    /// Makes the next member the leader, without the previous leader noticing.
     pub(crate) fn depose(&mut self, now: Time) {
         let before = self.leader;
         self.elect((before + 1) % MEMBERS, now);
         self.deposed = Some(before);
     }
 
-    /// The member that leads.
+    /// Returns the index of the leader.
     pub(crate) fn leader(&self) -> usize {
         self.leader
     }
 
-    /// The member that lost the lead knows it now.
+    /// Lets the deposed leader notice that it no longer leads.
     pub(crate) fn end_deposed(&mut self) {
         self.deposed = None;
     }
 
-    /// True while two members believe that they lead.
+    /// Whether two members believe that they lead.
     pub(crate) fn has_deposed(&self) -> bool {
         self.deposed.is_some()
     }
 
-    /// The clock of a member.
+    /// Returns a member's clock.
     pub(crate) fn clock(&mut self, member: usize) -> &mut Clock {
         &mut self.members[member].clock
     }
 
-    /// True when all members hold the same state once they have applied the log.
+    /// Whether all members have the same state after applying the whole log.
     pub(crate) fn members_agree(&mut self) -> bool {
         self.members.iter_mut().for_each(|member| drop(member.catch_up(&self.log)));
         self.members.windows(2).all(|pair| pair[0].state == pair[1].state)
@@ -236,27 +236,27 @@ impl Meta {
         &self.members[self.leader].state
     }
 
-    /// The zone of each node.
+    /// Returns the zone of a node.
     pub(crate) fn az_of(&self, node: usize) -> AzId {
         self.state().nodes[&self.nodes[node]].az
     }
 
-    /// The volume that is played, as it is.
+    /// Returns the current metadata of the volume under test.
     pub(crate) fn info(&self) -> Option<VolumeInfo> {
         self.info_of(self.volume)
     }
 
-    /// A volume as it is, unless it was dropped.
+    /// Returns a volume's current metadata, or `None` if it was dropped.
     pub(crate) fn info_of(&self, volume: VolumeId) -> Option<VolumeInfo> {
         self.state().volume_info(volume).ok()
     }
 
-    /// Volumes that were dropped.
+    /// Returns the volumes that were dropped.
     pub(crate) fn dropped(&self) -> &BTreeSet<VolumeId> {
         &self.state().dropped
     }
 
-    /// What a member that lost the lead answers: nothing, since no quorum confirms it.
+    /// Returns a deposed leader's response. Except under a mutant it is `None`, because no quorum confirms the leader.
     pub(crate) fn on_deposed(&mut self, question: &Question) -> Option<Result<MetaReply, MetaError>> {
         let believed = self.deposed.filter(|_| self.mutant == Some(Mutant::MetaWithoutQuorum))?;
         let Question::Of(volume, MetaRequest::Renew { epoch, .. }) = question else { return None };
@@ -264,7 +264,7 @@ impl Meta {
         (known == *epoch).then_some(Ok(MetaReply::Renewed(known)))
     }
 
-    /// Answers a request; `alive` are the nodes that are seen to live.
+    /// Handles a request. `alive` has the nodes that are considered alive.
     pub(crate) fn on(
         &mut self,
         now: Time,

@@ -1,18 +1,17 @@
-//! Protocol bugs that can be put back, to prove that the simulator would find them. They live around the storage node and the
-//! storage driver: in what these send and hear, in a node's disk, in a writer's client. The code under test knows nothing of
-//! them.
+//! Deliberate protocol bugs (mutants) that prove that the simulator can detect them. They are injected around the storage node and
+//! the storage driver: in their messages, in a node's disk, and in a writer's client. The code under test is unaware of them.
 
 macro_rules! mutants {
     ($($(#[$doc:meta])* $name:ident = $text:literal,)*) => {
-        /// A bug.
+        /// A deliberate protocol bug that the simulator must detect.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Mutant { $($(#[$doc])* $name,)* }
 
         impl Mutant {
-            /// All of them.
+            /// All mutants.
             pub const ALL: &'static [Mutant] = &[$(Mutant::$name,)*];
 
-            /// Its name on the command line.
+            /// Returns the mutant's command-line name.
             #[must_use]
             pub fn name(self) -> &'static str {
                 match self { $(Mutant::$name => $text,)* }
@@ -22,119 +21,120 @@ macro_rules! mutants {
 }
 
 mutants! {
-    /// The writer takes three of six copies for durable.
+    /// The writer treats log on three of six copies as durable.
     AckAtThree = "ack-at-3-of-6",
-    /// An opening is content with three of six copies, so it may miss what was acknowledged.
+    /// Recovery proceeds with only three of six copies, so it may miss acknowledged commits.
     OpenAtTwo = "open-at-2-of-6",
-    /// The commit is acknowledged when its own group has it, not when the VDL passed it.
+    /// A commit is acknowledged when its own protection group has it, before the VDL has reached it.
     AckAtPgcl = "ack-at-pgcl",
     /// Every record claims to end a mini-transaction.
     VdlInsideMtr = "vdl-inside-mtr",
-    /// A storage node answers before its write is durable.
+    /// A storage node acknowledges a write before it is durable.
     ReplyBeforeFlush = "reply-before-flush",
-    /// A storage node acknowledges the highest LSN it has, holes or not.
+    /// A storage node acknowledges its highest LSN, even if its log has gaps.
     AckHighest = "ack-highest",
-    /// A storage node lets any epoch append.
+    /// A storage node accepts appends from any epoch.
     NoEpochCheck = "no-epoch-check",
-    /// A storage node does not log the epochs it promised.
+    /// A storage node does not persist the epochs that it has accepted.
     EpochNotDurable = "epoch-not-durable",
-    /// A storage node keeps truncation ranges that void nothing.
+    /// A storage node stores truncation ranges that do not invalidate any record.
     NoTruncation = "no-truncation",
     /// The writer allocates LSNs without the allocation limit.
     NoAllocationLimit = "no-allocation-limit",
-    /// An opening voids less than an older writer may have sent.
+    /// Recovery truncates a smaller LSN range than an older writer may have used.
     ShortRange = "short-range",
-    /// Recovery believes a torn group.
+    /// A storage node's recovery accepts a torn group of log entries.
     IgnoreTornGroup = "ignore-torn-group",
-    /// Recovery does not flush what it found in the kernel's cache.
+    /// A storage node's recovery does not flush the log that it found in the kernel's cache.
     NoSyncAfterRecovery = "no-sync-after-recovery",
-    /// A storage node finds damage and serves a page all the same.
+    /// A storage node serves a page although it has detected corruption.
     ServeUnchecked = "serve-unchecked",
-    /// A storage node gives several pages in another order than they were asked for.
+    /// A storage node returns several pages in a different order than requested.
     PagesMixedUp = "pages-mixed-up",
-    /// The checksum of a page image is believed whatever it is.
+    /// A page image's checksum is not verified.
     PageUnchecked = "page-unchecked",
-    /// A checkpoint names page images that were never flushed.
+    /// A checkpoint refers to page images that were never flushed.
     PagesNotFlushed = "pages-not-flushed",
-    /// Slots and log files are used again before the checkpoint that frees them is durable.
+    /// Slots and log files are reused before the checkpoint that frees them is durable.
     CheckpointNotDurable = "checkpoint-not-durable",
-    /// Pages are read from any copy, complete or not.
+    /// Pages are read from any copy, even an incomplete one.
     ReadAnywhere = "read-anywhere",
-    /// Batches claim a VDL that is their own last record.
+    /// Each batch reports its own last record as the VDL.
     VdlAhead = "vdl-ahead",
-    /// The writer says that nothing reads below its VDL, though snapshots are open.
+    /// The writer reports its VDL as the minimum read point, although older snapshots are open.
     FloorIgnoresSnapshots = "floor-ignores-snapshots",
-    /// The writer never sends again what got lost.
+    /// The writer never resends lost batches.
     NoResend = "no-resend",
-    /// The client is answered when the first record of its mini-transaction is durable.
+    /// A commit is acknowledged when the first record of its mini-transaction is durable.
     AckBeforeMtrEnds = "ack-before-the-mtr-ends",
     /// Pages are read at the last LSN logged, not at the VDL.
     ReadAboveVdl = "read-above-vdl",
-    /// An opening reads record links from any copy of a group, not from the most complete one.
+    /// Recovery reads record links from any copy of a group instead of the most complete one.
     LaggingChain = "chain-from-a-lagging-copy",
-    /// An opening does not align the copies' truncation ranges before it counts their records.
+    /// Recovery does not align the copies' truncation ranges before it counts their records.
     NoAlign = "no-align",
-    /// An opening takes a truncation for recorded, whether an answer came or not.
+    /// Recovery assumes that a truncation was recorded, even without a response.
     TruncateUnheard = "truncate-unheard",
-    /// An opening adds its truncation ranges to those of a copy, instead of replacing them.
+    /// Recovery adds its truncation ranges to a copy's ranges instead of replacing them.
     MergeRanges = "merge-ranges",
-    /// An opening takes every truncation range for obsolete, whatever lies in the copies' logs.
+    /// Recovery treats every truncation range as obsolete, regardless of the copies' logs.
     ForgetEarly = "forget-ranges-early",
-    /// A lagging copy asks the same peer again, whatever that answered.
+    /// A lagging copy keeps requesting log from the same peer, even after errors.
     SamePeer = "ask-the-same-peer",
-    /// The writer repeats a step of a replacement that was refused, and does not look what the members are now.
+    /// The writer retries a rejected replacement step without refreshing the membership.
     RepeatStep = "repeat-a-refused-step",
-    /// Gossip takes a truncation list of an older opening for the current one's.
+    /// Gossip mistakes the truncation list of an older epoch for the current one.
     TakeOldList = "gossip-takes-an-old-list",
-    /// Images that come from a peer replace pages that are newer.
+    /// Page images copied from a peer overwrite newer pages.
     CopyOverwrites = "copy-overwrites",
-    /// Scrubbing reads damaged pages and does not see it.
+    /// Scrubbing fails to detect corrupt pages.
     ScrubBlind = "scrub-sees-nothing",
-    /// A storage node drops its copy of a volume that the metadata service does not name, without asking whether it was dropped.
+    /// A storage node deletes its copy of a volume that the metadata service does not list, without checking that the volume was
+    /// dropped.
     DropUnnamed = "drop-unnamed",
-    /// The writer takes three tails for as good as three full segments.
+    /// The writer counts three tail segments as a quorum, as if they were full segments.
     TailCountsAsFull = "tail-counts-as-full",
-    /// A tail gives its log up once one full segment has it.
+    /// A tail segment discards log as soon as one full segment has it.
     TailFreesEarly = "tail-frees-early",
-    /// The writer tells how far the volume is durable only with its batches.
+    /// The writer reports the VDL only together with batches.
     TellNothing = "tell-nothing",
-    /// A storage node takes log whether memory has room for it or not.
+    /// A storage node accepts log regardless of its memory limit.
     TakeAllLog = "take-all-log",
-    /// The writer takes its lease for running long after it has ended.
+    /// The writer treats its lease as valid long after it has expired.
     EndlessLease = "endless-lease",
-    /// The metadata service hands the volume over when the lease has lapsed, without a new epoch.
+    /// The metadata service grants the volume after the lease has expired, without raising the epoch.
     LeaseInsteadOfEpoch = "lease-instead-of-epoch",
-    /// A metadata leader answers without asking whether it still has a quorum.
+    /// A metadata leader responds without checking that it still has a quorum.
     MetaWithoutQuorum = "meta-without-quorum",
-    /// A replica loses what its writer logs on a page while that page is on its way from storage.
+    /// A replica loses the records for a page that arrive while it is fetching that page from storage.
     ReplicaLosesRecords = "replica-loses-records",
-    /// A replica keeps log that a later opening made void.
+    /// A replica keeps log that a later recovery has truncated.
     ReplicaKeepsVoidLog = "replica-keeps-void-log",
-    /// A writer tells its replicas that log is durable as soon as it is sent.
+    /// A writer reports log as durable to its replicas as soon as it is sent.
     ReplicaToldEarly = "replica-told-early",
-    /// A storage node gives log up that the archive lacks.
+    /// A storage node discards log that has not been archived.
     FreeUnarchivedLog = "free-unarchived-log",
-    /// Runs are deleted that a point of the window needs.
+    /// Archive runs are deleted although the retention window still needs them.
     DeleteBeforeFloor = "delete-before-floor",
-    /// A run has a page image that lacks records from before the run.
+    /// An archive run has a page image that lacks records from before the run.
     ImageOlderThanRun = "image-older-than-run",
-    /// A keeper that is asked to archive takes all its log for durable.
+    /// An archiver that is asked to archive treats all of its log as durable.
     ArchiveAboveVdl = "archive-above-vdl",
-    /// A run has void records, as that of a copy would which lacks the newest truncation list.
+    /// An archive run contains truncated records, as if written by a copy that lacks the latest truncation list.
     PastFromUnclearedCopy = "past-from-uncleared-copy",
-    /// A fold ends before the last page of its runs.
+    /// Merging archive runs drops the records of their last page.
     FoldDropsRecords = "fold-drops-records",
-    /// A keeper takes its list for the newest because its number was free.
+    /// An archiver assumes that its list is the newest because the list's number was unused.
     CountOldListNumber = "count-old-list-number",
-    /// The point at which a clone begins is not marked in the archive.
+    /// A clone's branch point is not marked for retention in the archive.
     OriginNotKept = "origin-not-kept",
-    /// A volume that follows another one goes on where that one's LSNs leap, without being opened again.
+    /// A follower volume continues across a jump in its source's LSNs without being reopened.
     FollowOverAJump = "follow-over-a-jump",
-    /// A restored volume gives its origin up before it has all pages itself.
+    /// A restored volume releases its origin before it has copied all pages.
     EndOriginEarly = "end-origin-early",
-    /// The log of a restored volume begins below the point that its pages are of.
+    /// A restored volume's log begins below the LSN to which its pages were restored.
     BranchBeginsTooLow = "branch-begins-too-low",
-    /// A replica lets statements in between the pages of a mini-transaction: it latches them one by one.
+    /// A replica latches the pages of a mini-transaction one at a time, so statements can see it partly applied.
     ReplicaLatchesSingly = "replica-latches-singly",
 }
 

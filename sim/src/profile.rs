@@ -1,5 +1,5 @@
-//! What a seed draws before it starts: which faults exist at all, how often, and the shape of cluster and workload.
-//! Drawing the set of faults per seed ("swarm testing") finds more than all faults at once: some bugs hide behind
+//! The parameters that a seed selects before a run: the enabled faults and their rates, and the shape of the cluster and workload.
+//! Enabling a random subset of faults per seed ("swarm testing") finds more than enabling all of them, because some bugs mask
 //! others.
 
 use std::time::Duration;
@@ -11,58 +11,58 @@ use crate::disk::Reliability;
 use crate::rng::Rng;
 use crate::schedule::{MS, SECOND, Time};
 
-/// Makes another stream of a seed.
+/// XORed with the seed to derive the random stream that decides on tail segments.
 const TAILS: u64 = 0x7461_696c_7461_696c;
-/// And others.
+/// XORed with the seed to derive the random streams for replicas and for the archive.
 pub(crate) const REPLICAS: u64 = 0x7265_706c_6963_6173;
 pub(crate) const ARCHIVES: u64 = 0x6172_6368_6976_6573;
 
-/// A kind of fault that strikes at a moment.
+/// A kind of fault that is injected at a point in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
-    /// A storage process is killed; its kernel lives.
+    /// A storage process is killed, and its kernel keeps running.
     NodeKill,
     /// A storage machine loses power.
     NodePowerLoss,
-    /// All storage machines lose power at once, and come back.
+    /// All storage machines lose power at once and then restart.
     AllPowerLoss,
-    /// A storage process stands still for a while.
+    /// A storage process is paused for a while.
     NodePause,
     /// The disk of a node becomes 10 to 100 times slower.
     SlowDisk,
     /// The disk of a node is full for a while.
     FullDisk,
-    /// A write fails: the process ends.
+    /// A disk write fails, which makes the process exit.
     WriteError,
-    /// A bit rots on the one bad disk.
+    /// A stored bit flips on the run's one faulty disk.
     Rot,
     /// The writer is killed.
     WriterKill,
-    /// The writer stands still, another is started, the first one wakes up.
+    /// The writer is paused, another writer starts, and then the first one resumes.
     Zombie,
-    /// A node is cut off.
+    /// A node is partitioned from the network.
     PartitionNode,
-    /// A zone is cut off.
+    /// A zone is partitioned from the network.
     PartitionAz,
-    /// A zone and one more node are cut off.
+    /// A zone and one more node are partitioned from the network.
     PartitionAzPlusOne,
     /// Messages to or from a node are lost in one direction.
     OneWay,
-    /// Messages to a node take long.
+    /// Messages to a node are heavily delayed.
     Clog,
     /// The metadata service does not answer.
     MetaAway,
     /// Requests to the metadata service, or its answers, are lost.
     MetaOneWay,
-    /// Another member of the metadata group leads; the one before may not know for a while.
+    /// The metadata group elects another leader, and the previous leader may not notice for a while.
     MetaLeader,
-    /// The metadata leader applies what it is asked next and dies before it answers.
+    /// The metadata leader applies its next request and dies before responding.
     MetaLeaderKill,
-    /// The clock of a process leaps ahead, or stands still.
+    /// A process's clock jumps ahead or stops.
     ClockJump,
-    /// The writer stands still for a while; no other takes its place unless its lease lapses.
+    /// The writer is paused for a while. It is replaced only if its lease expires.
     WriterPause,
-    /// The writer is killed, and its successor while it opens the volume.
+    /// The writer is killed, and its successor is then killed while opening the volume.
     WriterKillOpening,
 }
 
@@ -93,7 +93,7 @@ impl Fault {
         Fault::WriterKillOpening,
     ];
 
-    /// How often it is drawn among those that exist.
+    /// Returns the fault's relative probability among the enabled faults.
     fn weight(self) -> u64 {
         match self {
             Fault::NodeKill | Fault::WriterKill => 8,
@@ -105,91 +105,91 @@ impl Fault {
     }
 }
 
-/// See the module.
+/// The cluster shape, workload and fault rates of one run.
 #[derive(Debug, Clone)]
 pub struct Profile {
     /// Storage nodes in each of three zones.
     pub nodes_per_az: usize,
     /// Protection groups that the volume grows to.
     pub groups: u32,
-    /// Pages in each.
+    /// Pages per protection group.
     pub pages_per_pg: u64,
-    /// What the segments of each are.
+    /// The kinds of segments in each protection group.
     pub segments: Segments,
     /// LSN allocation limit.
     pub lal: u64,
-    /// Bytes of a log file.
+    /// The size of a log file, in bytes.
     pub log_file_bytes: u64,
-    /// Log files that hold what a node may keep of log.
+    /// A node's log retention budget, in log files.
     pub log_budget_files: u64,
-    /// Records in no page image, and batches in the log, that a node knows of at most before it makes images.
+    /// The maximum number of pending records and log batches that a node tracks before it writes page images.
     pub pending_records_max: usize,
-    /// Blocks of page maps that a node holds in memory.
+    /// The maximum number of page map blocks that a node caches.
     pub map_blocks_max: usize,
-    /// Bytes of newest log kept in memory by a node.
+    /// The size of a node's cache of recent log, in bytes.
     pub log_cache_bytes: usize,
-    /// Storage nodes do not hear one another: only writers help a copy, so all log is kept.
+    /// Whether storage nodes cannot reach one another. Only writers can then repair a copy, so all log is retained.
     pub peers_silent: bool,
-    /// How fast nodes take from one another, and how often they look for damage.
+    /// The rate limits for copying between nodes, and the scrubbing schedule.
     pub health: HealthOptions,
-    /// Bytes of sent log kept by the writer.
+    /// The amount of sent log that the writer retains, in bytes.
     pub retained_bytes: usize,
-    /// Torn writes tear at this size.
+    /// The sector size, at which writes tear.
     pub sector: usize,
-    /// Mean of one message's way.
+    /// The mean one-way message latency.
     pub delay: Time,
-    /// Messages lost, in millionths.
+    /// The message loss rate, in parts per million.
     pub loss_ppm: u64,
-    /// Messages that come twice, in millionths.
+    /// The message duplication rate, in parts per million.
     pub duplicate_ppm: u64,
-    /// Messages may overtake one another on a link.
+    /// Whether messages on a link may be reordered.
     pub reorder: bool,
-    /// Mean of one log write.
+    /// The mean latency of a log write.
     pub write_time: Time,
-    /// Reads that fail or lie.
+    /// The rates of failed and corrupted reads.
     pub reliability: Reliability,
-    /// Completed writes that never happen on the one bad disk, in millionths.
+    /// The rate of lost writes on the one faulty disk, in parts per million.
     pub lost_writes_ppm: u64,
-    /// Completed writes that land elsewhere on the one bad disk, in millionths.
+    /// The rate of misdirected writes on the one faulty disk, in parts per million.
     pub misdirected_ppm: u64,
     /// Mean time between two commits.
     pub commit_gap: Time,
-    /// Pages of an MTR at most.
+    /// The maximum number of pages in a mini-transaction.
     pub mtr_pages: usize,
-    /// Commits waiting at most.
+    /// The maximum number of outstanding commits.
     pub commits_waiting: usize,
-    /// Snapshots are held open in the past.
+    /// Whether the client holds old snapshots open.
     pub snapshots: bool,
-    /// Read replicas.
+    /// The number of read replicas.
     pub replicas: usize,
-    /// They die now and then.
+    /// Whether replicas are occasionally killed.
     pub replicas_die: bool,
-    /// An operator replaces members, where there are spare nodes.
+    /// Whether an operator replaces group members when there are spare nodes.
     pub replacements: bool,
-    /// Storage nodes keep the history of the volume in an archive.
+    /// Whether storage nodes archive the volume's log.
     pub archive: bool,
-    /// That archive is away now and then.
+    /// Whether the archive is occasionally unavailable.
     pub archive_fails: bool,
-    /// Seconds of the calendar for each that passes.
+    /// Wall-clock seconds per simulated second.
     pub calendar: u64,
-    /// In the end the volume is restored out of the archive, and the run goes on with that.
+    /// Whether the volume is restored from the archive at the end, and the run repeated on the restored volume.
     pub restores: bool,
-    /// An operator clones the volume, rewinds it and has another one follow it; the run goes on with the new one.
+    /// Whether an operator clones, rewinds or replicates the volume. The run then continues on the new volume.
     pub branches: bool,
-    /// How long faults strike.
+    /// The duration of the fault phase.
     pub fault_time: Time,
     /// Mean time between two faults.
     pub fault_gap: Time,
-    /// Kinds that exist, with weights.
+    /// The enabled faults and their weights.
     pub faults: Vec<(Fault, u64)>,
-    /// Copies that may be down or cut off at once.
+    /// The maximum number of nodes that may be down or partitioned at once.
     pub impaired_max: usize,
-    /// Mean time until what is down comes back.
+    /// The mean duration of a fault.
     pub repair: Time,
 }
 
 impl Profile {
-    /// The world of a scripted run: nothing goes wrong by itself.
+    /// Returns the base profile for scenarios, which has no random faults.
     #[must_use]
     pub(crate) fn quiet() -> Profile {
         Profile {
@@ -239,8 +239,8 @@ impl Profile {
         }
     }
 
-    /// The one of a seed. Which seeds have tails, replicas or an archive is drawn from streams of their own: what a seed without
-    /// them means does not depend on that.
+    /// Returns the profile of a seed. Tail segments, replicas and the archive are chosen from separate random streams, so they do
+    /// not affect the runs of seeds that do not use them.
     #[must_use]
     pub(crate) fn of_seed(seed: u64, rng: &mut Rng) -> Profile {
         let mut profile = Profile::draw(rng);
@@ -252,7 +252,7 @@ impl Profile {
             profile.replicas = replicas.between(1, 3) as usize;
         }
         let mut archives = Rng::new(seed ^ ARCHIVES);
-        // A keeper that does not come back is replaced after minutes only.
+        // An archiver that does not return is replaced only after minutes.
         if archives.percent(30) && profile.nodes_per_az == 2 && profile.has_good_disks() {
             profile.archive = true;
             profile.restores = archives.percent(50);
@@ -264,7 +264,7 @@ impl Profile {
         profile
     }
 
-    /// Draws one.
+    /// Generates a random profile.
     #[must_use]
     pub fn draw(rng: &mut Rng) -> Profile {
         let exists = |rng: &mut Rng, percent| rng.percent(percent);
@@ -329,34 +329,35 @@ impl Profile {
         profile
     }
 
-    /// The first record that a branch has of a page brings all of it: a mini-transaction of such records is to fit.
+    /// Raises the LSN allocation limit to fit a mini-transaction of full page images, which a branch logs when it first changes a
+    /// page.
     pub(crate) fn make_room_for_images(&mut self) {
         self.lal = self.lal.max(128 << 10);
     }
 
-    /// For scripts that take minutes, most of whose events would be those of scrubbing.
+    /// Lengthens the scrub period for long scenarios, in which scrubbing would otherwise cause most events.
     pub(crate) fn scrub_seldom(&mut self) {
         self.health.scrub_period = Duration::from_secs(60);
     }
 
-    /// Pages that the volume grows to.
+    /// Returns the number of pages that the volume grows to.
     pub(crate) fn pages(&self) -> u64 {
         u64::from(self.groups) * self.pages_per_pg
     }
 
-    /// No disk loses or damages anything.
+    /// Whether no disk loses or corrupts stored data.
     fn has_good_disks(&self) -> bool {
         let rots = self.faults.iter().any(|(fault, _)| *fault == Fault::Rot);
         !rots && self.lost_writes_ppm == 0 && self.misdirected_ppm == 0
     }
 
-    /// Log may be given up before it is archived: nodes run out of memory or space for it.
+    /// Whether nodes may discard unarchived log because they run out of memory or disk space.
     #[must_use]
     pub fn may_have_gaps(&self) -> bool {
         self.pending_records_max < 100_000 || self.faults.iter().any(|(fault, _)| *fault == Fault::FullDisk)
     }
 
-    /// No node frees log: neither because there is much, nor because scrubbing found some of it damaged.
+    /// Ensures that no node frees log, either to meet its budget or because scrubbing found corruption.
     fn keep_all_log(&mut self) {
         self.log_budget_files = self.log_budget_files.max(100_000);
         self.pending_records_max = self.pending_records_max.max(1_000_000);
@@ -365,7 +366,7 @@ impl Profile {
         self.faults.retain(|(fault, _)| *fault != Fault::Rot);
     }
 
-    /// The next fault's kind.
+    /// Chooses the kind of the next fault, by weight.
     #[must_use]
     pub fn fault(&self, rng: &mut Rng) -> Option<Fault> {
         let total: u64 = self.faults.iter().map(|(_, weight)| weight).sum();

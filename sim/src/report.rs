@@ -1,4 +1,4 @@
-//! Running and telling: one plan with its events, many seeds with a summary, mutants with a table.
+//! Runs simulations and prints the results: a trace for one run, a summary for many seeds, or a table for mutants.
 
 use std::io::{IsTerminal, Write};
 use std::sync::Mutex;
@@ -10,14 +10,14 @@ use sextant_sim::scenario::{ALL, Scenario};
 use sextant_sim::stats::Stats;
 use sextant_sim::{Run, play, run};
 
-/// Seeds of each range that are run twice: equal seeds must give equal runs.
+/// The number of seeds in each range that are run twice, to check determinism.
 const TWICE: u64 = 5;
-/// Last events told of a failure.
+/// The number of final events printed for a failure.
 const EVENTS_TOLD: usize = 40;
-/// Between two lines of progress where the output is no terminal.
+/// The interval between progress lines when the output is not a terminal.
 const PROGRESS: Duration = Duration::from_secs(10);
 
-/// How to run.
+/// Command-line options that apply to every run.
 #[derive(Clone, Copy)]
 pub(crate) struct Options {
     pub(crate) mutant: Option<Mutant>,
@@ -25,7 +25,7 @@ pub(crate) struct Options {
     pub(crate) jobs: usize,
 }
 
-/// What to run.
+/// A seed or scenario to run.
 #[derive(Clone, Copy)]
 pub(crate) enum Plan {
     Seed(u64),
@@ -57,7 +57,7 @@ impl std::fmt::Display for Plan {
     }
 }
 
-/// Tells of a failure: where, what, the last events, and how to see all of them.
+/// Prints a failure: its time, the violation, the last events, and the command that replays it.
 fn tell_failure(plan: Plan, mutant: Option<Mutant>, found: &Run) {
     let Some(failure) = &found.failure else { return };
     println!("{plan} FAILED at {} us, sextant-sim {}", failure.at, env!("CARGO_PKG_VERSION"));
@@ -70,7 +70,7 @@ fn tell_failure(plan: Plan, mutant: Option<Mutant>, found: &Run) {
     println!("replay: cargo run --release -p sextant-sim -- {} --trace{mutant}", plan.option());
 }
 
-/// Runs one plan.
+/// Runs one seed or scenario and returns whether it passed.
 pub(crate) fn one(plan: Plan, options: Options) -> bool {
     let found = plan.run(options.mutant, options.trace);
     let mut out = std::io::stdout().lock();
@@ -103,7 +103,7 @@ pub(crate) fn scenarios(options: Options) -> bool {
     clean
 }
 
-/// Says now and then how far a run of many seeds has come.
+/// Periodically prints the progress of a multi-seed run.
 struct Progress {
     terminal: bool,
     last: Instant,
@@ -120,7 +120,7 @@ impl Progress {
     }
 }
 
-/// Runs a seed, the first ones twice; false when the second run was another one.
+/// Runs a seed, twice if it is among the first of the range. The flag is false if the two runs differed.
 fn run_seed(seed: u64, from: u64, mutant: Option<Mutant>) -> (Run, bool) {
     let found = run(seed, mutant, false);
     let again = (seed < from + TWICE).then(|| run(seed, mutant, false));
@@ -128,7 +128,7 @@ fn run_seed(seed: u64, from: u64, mutant: Option<Mutant>) -> (Run, bool) {
     (found, equal)
 }
 
-/// Runs many seeds.
+/// Runs a range of seeds and returns whether all passed.
 pub(crate) fn many((from, to): (u64, u64), options: Options) -> bool {
     let started = Instant::now();
     let next = AtomicU64::new(from);

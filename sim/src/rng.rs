@@ -1,5 +1,5 @@
-//! Randomness from one seed: xoshiro256** (Blackman and Vigna, public domain algorithm), seeded through SplitMix64. Our
-//! own, so that a seed means the same run for ever, whatever a library changes.
+//! The seeded random number generator: xoshiro256** (Blackman and Vigna, public domain algorithm), seeded through SplitMix64. It
+//! is implemented here so that no library update can change the run that a seed produces.
 
 /// A stream of random numbers.
 #[derive(Debug, Clone)]
@@ -16,19 +16,19 @@ fn split_mix(state: &mut u64) -> u64 {
 }
 
 impl Rng {
-    /// The stream of a seed.
+    /// Creates a generator from a seed.
     #[must_use]
     pub fn new(seed: u64) -> Rng {
         let mut state = seed;
         Rng { state: std::array::from_fn(|_| split_mix(&mut state)) }
     }
 
-    /// Another stream, independent of how this one goes on.
+    /// Derives a new generator that is independent of this one's further use.
     pub fn fork(&mut self) -> Rng {
         Rng::new(self.bits())
     }
 
-    /// 64 random bits.
+    /// Returns 64 random bits.
     pub fn bits(&mut self) -> u64 {
         let s = &mut self.state;
         let result = s[1].wrapping_mul(5).rotate_left(7).wrapping_mul(9);
@@ -42,36 +42,36 @@ impl Rng {
         result
     }
 
-    /// Below `n`; 0 when `n` is 0.
+    /// Returns a number below `n`, or 0 if `n` is 0.
     pub fn below(&mut self, n: u64) -> u64 {
-        // The bias of 2^-64 * n changes no test.
+        // The bias of 2^-64 * n is negligible for tests.
         ((u128::from(self.bits()) * u128::from(n)) >> 64) as u64
     }
 
-    /// In `low..=high`.
+    /// Returns a number in `low..=high`.
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.below(high - low + 1)
     }
 
-    /// An index of a list of `len` items, which is not empty.
+    /// Returns a random index into a non-empty list of `len` items.
     pub fn index(&mut self, len: usize) -> usize {
         self.below(len as u64) as usize
     }
 
-    /// True so many times in a million.
+    /// Returns true with a probability of `millionths` in a million.
     pub fn ppm(&mut self, millionths: u64) -> bool {
         millionths > 0 && self.below(1_000_000) < millionths
     }
 
-    /// True so many times in a hundred.
+    /// Returns true with a probability of `hundredths` percent.
     pub fn percent(&mut self, hundredths: u64) -> bool {
         self.below(100) < hundredths
     }
 
-    /// Exponentially distributed around `mean`, at most 20 times it. Built from integers alone: floating point
-    /// logarithms differ between machines.
+    /// Returns an exponentially distributed value with the given `mean`, at most 20 times the mean. It uses only integers, because
+    /// floating-point logarithms differ between machines.
     pub fn exponential(&mut self, mean: u64) -> u64 {
-        // Halve for each leading coin, then a linear step inside the octave: -ln(u) within 6 %.
+        // Approximates -ln(u) within 6%: leading zero bits select the power of two, and the low bits interpolate linearly.
         let bits = self.bits();
         let octaves = u64::from((bits >> 32).leading_zeros().saturating_sub(32)).min(20);
         let inside = bits & 0xffff;

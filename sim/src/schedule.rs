@@ -1,4 +1,4 @@
-//! Virtual time: a heap of events by time, and by order of creation among those of one moment.
+//! Virtual time: a heap of events ordered by time, with ties broken by order of creation.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -30,7 +30,7 @@ impl<E> Ord for Entry<E> {
     }
 }
 
-/// See the module.
+/// The event queue and the current virtual time.
 pub struct Schedule<E> {
     heap: BinaryHeap<Entry<E>>,
     now: Time,
@@ -44,24 +44,24 @@ impl<E> Default for Schedule<E> {
 }
 
 impl<E> Schedule<E> {
-    /// The moment of the last event taken.
+    /// Returns the current virtual time, which is the time of the last event popped.
     #[must_use]
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// Lets `event` happen at `at`, or now if that is past.
+    /// Schedules `event` for time `at`, or for now if that is in the past.
     pub fn at(&mut self, at: Time, event: E) {
         self.created += 1;
         self.heap.push(Entry { key: Reverse((at.max(self.now), self.created)), event });
     }
 
-    /// Lets `event` happen `after` from now.
+    /// Schedules `event` for `after` from now.
     pub fn after(&mut self, after: Time, event: E) {
         self.at(self.now + after, event);
     }
 
-    /// The next event; time moves to it.
+    /// Removes the next event and advances the time to it.
     pub fn pop(&mut self) -> Option<E> {
         let entry = self.heap.pop()?;
         self.now = entry.key.0.0;

@@ -1,4 +1,4 @@
-//! What a run did, and sums over runs.
+//! Statistics of a run, and totals over many runs.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,15 +8,15 @@ use crate::schedule::Time;
 /// Counts of one run or of many.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Stats {
-    /// Runs.
+    /// The number of runs.
     pub seeds: u64,
     /// Events dispatched.
     pub events: u64,
-    /// Virtual microseconds.
+    /// Elapsed virtual time, in microseconds.
     pub time: Time,
     /// Faults by kind.
     pub faults: BTreeMap<&'static str, u64>,
-    /// Volume openings that came through.
+    /// Completed volume openings (recoveries).
     pub openings: u64,
     /// Writer processes started.
     pub writers: u64,
@@ -26,11 +26,11 @@ pub struct Stats {
     pub images: u64,
     /// Checkpoints written by storage nodes.
     pub checkpoints: u64,
-    /// Log files used again or deleted.
+    /// Log files recycled or deleted.
     pub log_files_freed: u64,
-    /// Page images that nodes got from one another.
+    /// Page images copied between nodes.
     pub pages_given: u64,
-    /// Bytes of log that they got from one another.
+    /// Bytes of log copied between nodes.
     pub log_given: u64,
     /// Mini-transactions logged.
     pub logged: u64,
@@ -38,21 +38,21 @@ pub struct Stats {
     pub acked: u64,
     /// Pages read and compared.
     pub pages: u64,
-    /// Pages of the past, made of the archive alone and compared.
+    /// Past page versions that were rebuilt from the archive and verified.
     pub past_pages: u64,
-    /// Volumes that were restored out of it.
+    /// Volumes restored from the archive.
     pub restored: u64,
-    /// Clones that were made.
+    /// Clones created.
     pub cloned: u64,
-    /// Rewinds, and those that were undone.
+    /// Rewinds, including undone rewinds.
     pub rewound: u64,
-    /// Volumes that followed another one.
+    /// Follower volumes created.
     pub followed: u64,
     /// Longest time without an acknowledgement, in microseconds.
     pub stall: Time,
-    /// Longest time from healing to the first new commit.
+    /// The longest time from the end of the faults to the first new commit.
     pub first_commit: Time,
-    /// Longest time from healing to equal copies.
+    /// The longest time from the end of the faults until all copies were equal.
     pub converged: Time,
 }
 
@@ -62,7 +62,7 @@ impl Stats {
         self.faults_add(kind, 1);
     }
 
-    /// Counts faults.
+    /// Adds `count` faults of one kind.
     pub fn faults_add(&mut self, kind: &'static str, count: u64) {
         if count > 0 {
             *self.faults.entry(kind).or_default() += count;

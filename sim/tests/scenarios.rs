@@ -1,4 +1,4 @@
-//! Scenarios are clean without a mutant and catch the mutants they name.
+//! Tests that each scenario passes without a mutant and detects the mutants that it lists.
 
 use sextant_sim::mutant::Mutant;
 use sextant_sim::play;
@@ -36,7 +36,7 @@ fn a_scenario_is_one_run() {
     }
 }
 
-/// Every mutant has a name of its own.
+/// Every mutant has a unique name.
 #[test]
 fn mutants_have_names() {
     for mutant in Mutant::ALL {

@@ -1,5 +1,5 @@
-//! Short runs of the simulator: some seeds are clean, a seed means one run, and bugs that are put back are caught. What
-//! was found is pinned by scenarios: a seed means another run whenever a draw changes.
+//! Short simulator runs, which test that some seeds pass, that runs are deterministic, and that mutants are detected. Regression
+//! tests are scenarios instead, because a seed's run changes whenever the use of randomness changes.
 
 use sextant_sim::mutant::Mutant;
 use sextant_sim::run;
@@ -26,7 +26,7 @@ fn a_seed_is_one_run() {
     assert_ne!(run(3, None, false).hash, run(4, None, false).hash);
 }
 
-/// The background of storage nodes is part of what seeds try, and so are branches.
+/// Seeded runs exercise the storage nodes' background work and branches.
 #[test]
 fn nodes_make_pages_and_use_their_log_again() {
     let mut total = sextant_sim::stats::Stats::default();
@@ -40,7 +40,7 @@ fn assert_caught(mutant: Mutant, seeds: std::ops::Range<u64>) {
     assert!(caught, "{} survives seeds {seeds:?}", mutant.name());
 }
 
-/// Bugs that one seed in four or more meets. Those that are met more rarely have scenarios.
+/// Covers the mutants that at least one seed in four detects. Rarer ones have scenarios.
 #[test]
 fn bugs_put_back_are_caught() {
     use Mutant::*;

@@ -1,7 +1,8 @@
-//! What could be lost with the region: commits wait while no follower in another one has everything that is older than a bound.
+//! Bounds the data that could be lost with the region: commits wait while no follower in another region has all log older than the
+//! configured bound.
 //!
-//! A note says where the volume stood when it moved on. So who has all up to there has everything that is older than the note, and how
-//! far a follower is behind follows from the notes alone. [`Notes`] is pure: time comes in as an argument.
+//! Each note records a time and the VDL just before it advanced. A follower that has reached that LSN has all log older than the
+//! note, so its lag follows from the notes alone. [`Notes`] is pure: time is passed as an argument.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
@@ -11,22 +12,22 @@ use parking_lot::Mutex;
 use sextant_redo::Lsn;
 use tokio::sync::watch;
 
-/// Between two notes, at least.
+/// The minimum interval between two notes.
 const EVERY: Duration = Duration::from_millis(10);
-/// Notes kept. Who is further behind than the oldest is simply too far behind.
+/// The maximum number of notes. A follower that has not reached the oldest one counts as exceeding any bound.
 const NOTES_MAX: usize = 100_000;
-/// No bound.
+/// The value that means that no bound is set.
 const NONE: u64 = u64::MAX;
 
 #[derive(Debug, Default)]
 struct Notes {
     notes: VecDeque<(Instant, Lsn)>,
-    /// What a follower has.
+    /// The highest LSN that any follower has made durable.
     has: Lsn,
 }
 
 impl Notes {
-    /// The volume was durable up to `before` until now, and goes on.
+    /// Records that the VDL was `before` until `now`.
     fn moves_on(&mut self, now: Instant, before: Lsn) {
         if self.notes.back().is_none_or(|(at, _)| *at + EVERY <= now || self.has >= before) {
             self.notes.push_back((now, before));
@@ -42,14 +43,14 @@ impl Notes {
         self.forget();
     }
 
-    /// The newest note that the follower has reached says how far behind it is; older ones say nothing more.
+    /// Drops the notes before the newest one that the follower has reached, which alone determines its lag.
     fn forget(&mut self) {
         while self.notes.get(1).is_some_and(|(_, next)| *next <= self.has) {
             self.notes.pop_front();
         }
     }
 
-    /// How old the oldest log is that no follower has, at most.
+    /// Returns an upper bound on the age of the oldest log that no follower has.
     fn behind(&self, now: Instant, vdl: Lsn) -> Duration {
         if self.has >= vdl {
             return Duration::ZERO;
@@ -59,13 +60,13 @@ impl Notes {
     }
 }
 
-/// See the module.
+/// Delays commits while cross-region replication lags by more than a configured time.
 #[derive(Debug)]
 pub(crate) struct Bound {
-    /// In milliseconds.
+    /// The maximum lag, in milliseconds.
     bound: AtomicU64,
     notes: Mutex<Notes>,
-    /// Counts what commits may wait for.
+    /// A counter that wakes waiting commits when the bound changes or a follower advances.
     moved: watch::Sender<u64>,
 }
 
@@ -76,7 +77,7 @@ impl Default for Bound {
 }
 
 impl Bound {
-    /// Sets it, or takes it away: commits that wait are answered then.
+    /// Sets the bound, or removes it, which releases all waiting commits.
     pub(crate) fn set(&self, ms: Option<u64>) {
         let ms = ms.unwrap_or(NONE);
         if self.bound.swap(ms, SeqCst) != ms {
@@ -88,20 +89,20 @@ impl Bound {
         self.bound.load(SeqCst) != NONE
     }
 
-    /// The volume, which was durable up to `before`, is so further from now on.
+    /// Records that the VDL is advancing from `before`.
     pub(crate) fn moves_on(&self, before: Lsn) {
         if self.is_set() {
             self.notes.lock().moves_on(Instant::now(), before);
         }
     }
 
-    /// A follower has made everything up to `lsn` durable.
+    /// Records that a follower has made all log up to `lsn` durable.
     pub(crate) fn reached(&self, lsn: Lsn) {
         self.notes.lock().reached(lsn);
         self.moved.send_modify(|count| *count = count.wrapping_add(1));
     }
 
-    /// Resolves when a commit at `lsn`, which is durable, may be answered; `vdl` tells how far the volume is.
+    /// Resolves when the durable commit at `lsn` may be acknowledged. `vdl` returns the current VDL.
     pub(crate) async fn passes(&self, lsn: Lsn, vdl: impl Fn() -> Lsn) {
         let mut moved = self.moved.subscribe();
         loop {
@@ -114,7 +115,7 @@ impl Bound {
             if bound == NONE || allows {
                 return;
             }
-            // The sender lives as long as this.
+            // This cannot fail, because `self` owns the sender.
             let _ = moved.changed().await;
         }
     }

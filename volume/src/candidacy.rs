@@ -1,5 +1,5 @@
-//! How an engine that waits for a volume stands: its replica notes what it hears, and each request to the metadata leader tells the
-//! latest of it ([`sextant_meta::promotion`]).
+//! The failover ranking data of an engine that waits for a volume. Its replica updates the data, and each request to the metadata
+//! leader includes the latest values ([`sextant_meta::promotion`]).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,24 +8,25 @@ use parking_lot::Mutex;
 use sextant_meta::promotion::Standing;
 use sextant_redo::Lsn;
 
-/// See the module. Clones share what they know.
+/// An engine's current standing as a failover candidate. Clones share the same state.
 #[derive(Debug, Clone)]
 pub struct Candidacy(Arc<Mutex<Standing>>);
 
 impl Candidacy {
-    /// Of an engine that follows no writer yet. `capacity` is the bytes of its page cache.
+    /// Creates the standing of an engine that follows no writer yet. `capacity` is the size of its page cache in bytes.
     #[must_use]
     pub fn waiting(tier: u8, capacity: u64) -> Candidacy {
         Candidacy(Arc::new(Mutex::new(Standing::waiting(tier, capacity))))
     }
 
-    /// What the metadata leader is told now.
+    /// Returns the current standing, to be sent to the metadata leader.
     #[must_use]
     pub fn standing(&self) -> Standing {
         *self.0.lock()
     }
 
-    /// The engine has all log up to `received`, and has heard no writer that can commit for `unheard`; `None` while it listens to none.
+    /// Records that the engine has all log up to `received`. `unheard` is the time since it last heard from a writer that can
+    /// commit, or `None` if it is not listening to a writer.
     pub fn note(&self, received: Lsn, unheard: Option<Duration>) {
         let mut standing = self.0.lock();
         standing.received = received;

@@ -1,8 +1,8 @@
-//! The commit queue: commits that wait for their LSN to become durable. No thread waits and there is no timer: the move of the
-//! VDL wakes exactly the commits whose LSN it reached, in LSN order (P17 section 4.2.2).
+//! The commit queue, in which commits wait for their LSN to become durable. No thread blocks and there is no timer: when the VDL
+//! advances, it wakes exactly the commits that it has reached, in LSN order (P17 section 4.2.2).
 //!
-//! No wake-up is lost: a commit looks at the VDL again once it stands in the queue, and the VDL is stored before the queue is
-//! looked at.
+//! No wake-up can be lost: a commit rechecks the VDL after it has entered the queue, and the VDL is stored before the queue is
+//! examined.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -44,7 +44,7 @@ impl CommitQueue {
         Lsn(self.vdl.load(SeqCst))
     }
 
-    /// The VDL is `vdl` now: wakes the commits at or below.
+    /// Advances the VDL to `vdl` and wakes the commits at or below it.
     pub(crate) fn advance(&self, vdl: Lsn) {
         self.vdl.fetch_max(vdl.0, SeqCst);
         if self.waiting.load(SeqCst) == 0 {
@@ -60,7 +60,7 @@ impl CommitQueue {
         ready.into_values().for_each(|waiter| waiter.waker.wake());
     }
 
-    /// How many wait, and for how long the oldest of them.
+    /// Returns the number of waiting commits and how long the oldest has waited.
     pub(crate) fn waiting(&self) -> (usize, Duration) {
         if self.waiting.load(SeqCst) == 0 {
             return (0, Duration::ZERO);
@@ -70,7 +70,7 @@ impl CommitQueue {
         (inner.waiters.len(), oldest.map_or(Duration::ZERO, |since| since.elapsed()))
     }
 
-    /// Nothing above the VDL ever becomes durable through this instance.
+    /// Fails all current and future waits above the VDL, which this instance can no longer advance.
     pub(crate) fn fail(&self, error: &VolumeError) {
         let all = {
             let mut inner = self.inner.lock();
@@ -81,17 +81,17 @@ impl CommitQueue {
         all.into_values().for_each(|waiter| waiter.waker.wake());
     }
 
-    /// Resolves when `lsn` is durable, or never will be.
+    /// Resolves when `lsn` is durable, or with an error once it never can be.
     pub(crate) fn durable(&self, lsn: Lsn) -> Durable<'_> {
         Durable { queue: self, lsn, waiting: None }
     }
 }
 
-/// Waits for one LSN.
+/// A future that waits for one LSN to become durable.
 pub(crate) struct Durable<'a> {
     queue: &'a CommitQueue,
     lsn: Lsn,
-    /// Ticket, and since when.
+    /// The waiter's ticket in the queue and the time at which it started waiting.
     waiting: Option<(u64, Instant)>,
 }
 

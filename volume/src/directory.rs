@@ -1,4 +1,4 @@
-//! The metadata service as the driver needs it, behind a seam: tests and the simulator stand in for it.
+//! The driver's interface to the metadata service. It is a trait so that tests and the simulator can replace the service.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,31 +10,31 @@ use crate::host::LocalFuture;
 use crate::past::Past;
 use crate::{Candidacy, VolumeError};
 
-/// Members of the metadata group that a renewal can ask, one after the other, before the lease has ended.
+/// The number of metadata members that a renewal can try in turn before the lease expires.
 const TRIES: u32 = 5;
 
-/// An engine that asks for the right to write.
+/// An engine that requests the right to write a volume.
 #[derive(Debug, Clone)]
 pub struct Instance {
-    /// Its name: the same after a restart, another one than any other engine's.
+    /// The instance name, which is stable across restarts and unique among engines.
     pub name: String,
-    /// `host:port` of its SQL front.
+    /// The `host:port` of the engine's SQL listener.
     pub advertise: String,
-    /// `host:port` of its /metrics and /health.
+    /// The `host:port` of the engine's `/metrics` and `/health`.
     pub http: String,
-    /// How it stands among others that want the volume.
+    /// The engine's standing among the candidates for the volume.
     pub standing: Candidacy,
 }
 
-/// An answer of the metadata service. A request may be repeated without harm.
+/// A future for a metadata response. Every request is safe to retry.
 pub type Answer<'a, T> = LocalFuture<'a, Result<T, MetaError>>;
 
-/// The seam. The methods are [`MetaClient`]'s, which tells their errors.
+/// The metadata operations that the driver needs. See the corresponding methods of [`MetaClient`] for their errors.
 pub trait Directory {
-    /// The cluster's id.
+    /// Returns the cluster's ID.
     fn cluster(&self) -> Answer<'_, ClusterId>;
 
-    /// The volume of that name, created when there is none.
+    /// Returns the volume called `name`, creating it if it does not exist.
     fn create_volume<'a>(
         &'a self,
         name: &'a str,
@@ -42,20 +42,20 @@ pub trait Directory {
         segments: Segments,
     ) -> Answer<'a, VolumeInfo>;
 
-    /// The volume as it is now.
+    /// Returns the current metadata of the volume called `name`.
     fn volume<'a>(&'a self, name: &'a str) -> Answer<'a, VolumeInfo>;
 
-    /// Asks for the right to write: the next volume epoch.
+    /// Requests the right to write, which comes with the next volume epoch.
     fn acquire<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> Answer<'a, Grant>;
 
-    /// Asks for it as one of several that want the volume, of which the metadata service chooses one, and waits for that for a
-    /// while: [`MetaError::LeaseHeld`] after that.
+    /// Requests the right to write as one of several candidates, among which the metadata service chooses. Waits for a while, and
+    /// then fails with [`MetaError::LeaseHeld`].
     fn attend<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> Answer<'a, Grant> {
         self.acquire(volume, instance)
     }
 
-    /// Renews the lease, which is of this length, and tells its new length. An answer is worth nothing once the lease would have
-    /// ended: each try takes a part of it at most.
+    /// Renews the lease, whose current length is `lease`, and returns its new length. A response after the lease has expired is
+    /// useless, so each attempt gets only a fraction of that time.
     fn renew<'a>(
         &'a self,
         volume: VolumeId,
@@ -64,12 +64,12 @@ pub trait Directory {
         lease: Duration,
     ) -> Answer<'a, Renewal>;
 
-    /// The same service for a thread that only renews the lease. `None` where there is only one thread: in the simulator.
+    /// Returns a separate client for the lease renewal thread, or `None` in the single-threaded simulator.
     fn for_lease_thread(&self) -> Option<Box<dyn Directory + Send>> {
         None
     }
 
-    /// Gives the lease back, to `successor` if one is named.
+    /// Releases the lease, handing it to `successor` if one is given.
     fn release<'a>(
         &'a self,
         volume: VolumeId,
@@ -78,10 +78,10 @@ pub trait Directory {
         successor: Option<&'a str>,
     ) -> Answer<'a, ()>;
 
-    /// Adds a protection group, the next one.
+    /// Adds the volume's next protection group.
     fn add_pg(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, VolumeInfo>;
 
-    /// Records that the segment on `node`, made under that membership, exists.
+    /// Records that the segment on `node` was created under the given membership epoch.
     fn mark_created(
         &self,
         volume: VolumeId,
@@ -90,12 +90,12 @@ pub trait Directory {
         node: NodeId,
     ) -> Answer<'_, VolumeInfo>;
 
-    /// Like [`Directory::add_pg`], but gives only that group.
+    /// Like [`Directory::add_pg`], but returns only the new group.
     fn add_group(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, PgInfo> {
         Box::pin(async move { self.add_pg(volume, epoch, pg).await?.into_group(pg) })
     }
 
-    /// Like [`Directory::mark_created`], but gives nothing.
+    /// Like [`Directory::mark_created`], but does not return the volume's metadata.
     fn mark_copy(
         &self,
         volume: VolumeId,
@@ -106,7 +106,7 @@ pub trait Directory {
         Box::pin(async move { self.mark_created(volume, epoch, pg, node).await.map(drop) })
     }
 
-    /// Records that successor `new` has everything that is durable.
+    /// Records that the replacement copy on `new` has all durable data.
     fn mark_hydrated(
         &self,
         volume: VolumeId,
@@ -115,7 +115,7 @@ pub trait Directory {
         new: NodeId,
     ) -> Answer<'_, VolumeInfo>;
 
-    /// Ends a replacement: the old member of `pair` leaves.
+    /// Completes a replacement by removing the old member of `pair`.
     fn finish_replacement(
         &self,
         volume: VolumeId,
@@ -124,17 +124,17 @@ pub trait Directory {
         pair: (NodeId, NodeId),
     ) -> Answer<'_, VolumeInfo>;
 
-    /// The pages that a branch may have from its origin alone; `None` if it has every page itself.
+    /// Returns a reader for the pages that a branch has only in its origin, or `None` if the volume has all its pages.
     fn past(&self, volume: &VolumeInfo) -> Option<Arc<Past>> {
         Past::of_branch(volume)
     }
 
-    /// The writer says that its volume needs its origin no more.
+    /// Records that the volume no longer needs its origin.
     fn forget_origin(&self, volume: VolumeId, _: VolumeEpoch) -> Answer<'_, VolumeInfo> {
         Box::pin(std::future::ready(Err(MetaError::UnknownVolumeId { id: volume })))
     }
 
-    /// Confirms that the writer knows the group's members under that membership: nodes that left may return while it writes.
+    /// Confirms that the writer knows the group's members under `membership`, so that former members may rejoin while it writes.
     fn members_known(
         &self,
         volume: VolumeId,
@@ -180,7 +180,7 @@ impl Directory for MetaClient {
                             writer.map_or_else(|| "another engine".to_owned(), |writer| writer.instance);
                         return Err(MetaError::LeaseHeld { holder, remaining_ms });
                     }
-                    // The metadata leader's build is older.
+                    // The metadata leader runs an older version that lacks this request.
                     Err(MetaError::NotKnownYet { .. }) => {
                         return Directory::acquire(self, volume, instance).await;
                     }
@@ -283,7 +283,7 @@ impl Directory for MetaClient {
     }
 }
 
-/// The metadata service's error as the driver's caller sees it.
+/// Converts a metadata error to the error that the driver's caller sees.
 pub(crate) fn from_meta(error: &MetaError, ours: VolumeEpoch) -> VolumeError {
     match error {
         MetaError::Fenced { current } => VolumeError::Fenced { ours, current: *current },
@@ -306,7 +306,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_renewal_ends_with_the_lease_and_asks_others_while_one_is_silent() {
-        // The kernel takes connections, and nobody answers.
+        // The kernel accepts connections on these ports, but nothing responds.
         let silent = [(); 3].map(|()| std::net::TcpListener::bind("127.0.0.1:0").expect("a port"));
         let client =
             MetaClient::new(silent.iter().map(|member| member.local_addr().expect("bound")).collect());

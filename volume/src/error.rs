@@ -1,4 +1,4 @@
-//! What can go wrong with a volume, and what the caller can do about it.
+//! The errors of the storage driver, and what a caller can do about each.
 
 use sextant_redo::{Lsn, PageId, PgId, Segments, VolumeEpoch, VolumeId};
 
@@ -6,8 +6,8 @@ use sextant_redo::{Lsn, PageId, PgId, Segments, VolumeEpoch, VolumeId};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum VolumeError {
-    /// A newer writer has opened the volume. Nothing that was not acknowledged before is known to be durable; this
-    /// instance must stop.
+    /// A newer writer has opened the volume, and this instance must stop. Only previously acknowledged commits are known to be
+    /// durable.
     #[error(
         "fenced: the volume was opened under epoch {current} and this writer has epoch {ours}; it must stop. \
          Acknowledged commits are safe; reconnect to the current writer"
@@ -23,20 +23,20 @@ pub enum VolumeError {
         "volume {volume} was dropped: nothing of it can be read or written any more; this writer must stop"
     )]
     Dropped {
-        /// Its id; a volume of the same name is another one.
+        /// The dropped volume's ID. A new volume with the same name has a different ID.
         volume: VolumeId,
     },
-    /// The volume exists and is made of other segments than were asked for. Nothing was changed.
+    /// The volume exists with other segment kinds than were requested. Nothing was changed.
     #[error(
         "volume \"{volume}\" was made with segments \"{made}\", not \"{wanted}\"; that is chosen once, when a volume is made. \
          Leave the choice out, or make a volume of another name"
     )]
     OtherSegments {
-        /// Its name.
+        /// The volume's name.
         volume: String,
-        /// What it is made of.
+        /// The segment kinds that the volume was created with.
         made: Segments,
-        /// What was asked for.
+        /// The segment kinds that were requested.
         wanted: Segments,
     },
     /// Another writer holds the lease.
@@ -44,77 +44,75 @@ pub enum VolumeError {
         "the volume is open at {holder}, whose lease runs for another {remaining_ms} ms at most; try again then"
     )]
     LeaseHeld {
-        /// The instance that holds it.
+        /// The instance that holds the lease.
         holder: String,
-        /// How long at most, in milliseconds.
+        /// The maximum remaining time of the lease, in milliseconds.
         remaining_ms: u64,
     },
-    /// This engine is a replica.
+    /// A write was attempted on a read replica.
     #[error("this engine is a replica: it can only read. Nothing was changed; send changes to the writer")]
     ReadOnly,
-    /// Too few copies answer. Nothing is lost; it works again when nodes return.
+    /// Too few copies respond. No data is lost, and the operation works again when nodes return.
     #[error(
-        "{pg:?} has {answered} of {needed} copies needed to {what}; it goes on when storage nodes return"
+        "{pg:?} has {answered} of {needed} copies needed to {what}; the operation can succeed once storage nodes return"
     )]
     NoQuorum {
-        /// The protection group.
+        /// The protection group that lacks a quorum.
         pg: PgId,
-        /// "write", "open" ...
+        /// The operation that needed the quorum, such as "write" or "open".
         what: &'static str,
-        /// Copies that answered.
+        /// The number of copies that responded.
         answered: usize,
-        /// Copies needed.
+        /// The number of copies needed.
         needed: usize,
     },
     /// No copy could serve a page in time.
     #[error("{page:?} could not be read from any copy: {last}")]
     Unreadable {
-        /// The page.
         page: PageId,
-        /// The last copy's answer.
+        /// The error from the last copy that was tried.
         last: String,
     },
-    /// Storage no longer keeps versions of that age: the read floor was above the read point.
+    /// Storage no longer retains the page version, because the read point is below the minimum read point.
     #[error("{page:?} cannot be read as of {read_point}: storage keeps no versions below {oldest} any more")]
     ReadPointGone {
-        /// The page.
         page: PageId,
-        /// The point that was asked for.
+        /// The requested read point.
         read_point: Lsn,
-        /// The oldest one that can still be read.
+        /// The oldest LSN that can still be read.
         oldest: Lsn,
     },
-    /// A page is only in the archive that the volume began from, or that is looked at, and does not come from there.
+    /// A page exists only in an archive (a branch's origin, or the target of a time-travel query), and reading it from there
+    /// failed.
     #[error(
-        "{page:?} is only in the archive {archive}, which does not give it: {why}. Nothing is lost; try again once it does"
+        "{page:?} is only in the archive {archive}, and reading it from there failed: {why}. Nothing is lost; try again when the archive is available"
     )]
     NoOrigin {
-        /// The page.
         page: PageId,
-        /// The archive.
+        /// The archive's name.
         archive: String,
-        /// What it said.
+        /// The archive's error.
         why: String,
     },
-    /// The metadata service cannot be reached or refuses.
+    /// The metadata service is unreachable or rejected the request.
     #[error("metadata service: {0}")]
     Meta(String),
     /// The driver was closed.
     #[error("the volume is closed")]
     Closed,
-    /// A rule of the protocol was broken: a bug here, or damage that must not be hidden.
+    /// A protocol rule was violated, which indicates a bug or corruption that must not be hidden.
     #[error("protocol violation: {0}")]
     Protocol(String),
 }
 
 impl VolumeError {
-    /// True when the volume is lost to this writer for good, whatever it does.
+    /// Whether this writer has permanently lost the volume.
     #[must_use]
     pub fn is_final(&self) -> bool {
         matches!(self, VolumeError::Fenced { .. } | VolumeError::Dropped { .. })
     }
 
-    /// True when the same call may succeed later.
+    /// Whether the same call may succeed later.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         matches!(

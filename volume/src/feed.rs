@@ -1,11 +1,11 @@
-//! What an open volume hands to the replicas that follow it: its log as it goes to storage, how far that is durable, who keeps
-//! it, and which commits changed the catalog.
+//! The stream that an open volume provides to its replicas: the log as it is sent to storage, the VDL, the group memberships, and
+//! the commits that changed the catalog.
 //!
-//! The driver's thread puts in references to the batches that it sends, so keeping them costs no copy. Each follower reads on at
-//! its own pace; one that is behind what is kept begins anew. No follower ever holds up the writer.
+//! The driver's thread adds references to the batches that it sends, so retaining them needs no copy. Each follower reads at its
+//! own pace, and must start over if it falls behind the retained log. A follower never delays the writer.
 //!
-//! Log is kept from the opening on, so that replicas of the writer before can go on with what they have; if nobody has come by the
-//! time that there is much of it, it is given up until somebody comes.
+//! Log is retained from the opening on, so that the previous writer's replicas can keep their caches. If the limit is reached
+//! before any follower has connected, retention stops until one connects.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -22,57 +22,58 @@ use crate::follow::{Durable, Members, ToReplica, Welcome};
 use crate::host::{Clock, Moment};
 use crate::lease::Lease;
 
-/// Log kept for followers, in bytes.
+/// The maximum amount of log retained for followers, in bytes.
 const KEPT: usize = 32 * 1024 * 1024;
-/// Log handed out at a time, in bytes, so that a follower that is behind hears of the VDL now and then.
+/// The amount of log returned per call to a lagging follower, in bytes, so that it catches up in bounded steps.
 const AT_ONCE: usize = 1024 * 1024;
 
-/// See the module.
+/// The log stream of an open volume, which replicas and cross-region followers read.
 #[derive(Debug)]
 pub struct Feed {
     identity: (ClusterId, VolumeId),
     inner: Mutex<Inner>,
-    /// Counts what happens, to wake followers.
+    /// A change counter that wakes followers.
     moved: watch::Sender<u64>,
     bound: Bound,
-    /// Somebody lacks log that is not kept here any more.
+    /// Notified when a follower needs log that is no longer retained here.
     archive: Notify,
-    /// Runs while the driver finds a write quorum in every group. It lapses by itself, so a driver that hangs vouches for nothing.
+    /// Valid while the driver finds a write quorum in every group. It expires by itself, so a hung driver does not appear
+    /// writable.
     writable: Lease,
 }
 
 #[derive(Debug)]
 struct Inner {
     epoch: VolumeEpoch,
-    /// Log is kept.
+    /// Whether log is currently being retained.
     keeps: bool,
     rounds: VecDeque<Round>,
-    /// Rounds given up from the front.
+    /// The number of rounds discarded from the front.
     gone: u64,
     bytes: usize,
-    /// The kept rounds go on behind this record, a consistency point.
+    /// The consistency point after which the retained rounds begin.
     begins: Lsn,
-    /// Last record sent, and that of each protection group.
+    /// The last LSN sent, for the volume and for each protection group.
     last: Lsn,
     last_of: Vec<Lsn>,
     vdl: Lsn,
-    /// Commits that changed the catalog: the last one that is durable, and those behind it.
+    /// Commits that changed the catalog: the last durable one and all later ones.
     catalog: VecDeque<Lsn>,
     members: Vec<PgInfo>,
-    /// Counts the changes of `members`.
+    /// A counter of the changes to `members`.
     memberships: u64,
-    /// Nothing comes any more: the volume is closed here.
+    /// Whether the volume was closed, so that nothing more is added.
     ended: bool,
-    /// The log is another volume's.
+    /// Present if the log is copied from another volume.
     relayed: Option<Relayed>,
 }
 
-/// What the writer of another volume said of the log that this one takes from it.
+/// The durable points that the source volume's writer reported for the log that this volume copies.
 #[derive(Debug, Default)]
 struct Relayed {
-    /// The last point that is durable here.
+    /// The latest reported point that is also durable here.
     passed: Option<Durable>,
-    /// Those behind it.
+    /// The reported points after `passed`.
     next: VecDeque<Durable>,
 }
 
@@ -85,7 +86,7 @@ struct Round {
 }
 
 impl Feed {
-    /// Of a volume that was opened under `epoch` and has everything up to `vdl`; `last_of` is each group's last record.
+    /// Creates the feed of a volume that was opened under `epoch` at `vdl`. `last_of` has each group's last LSN.
     pub(crate) fn new(
         identity: (ClusterId, VolumeId),
         epoch: VolumeEpoch,
@@ -119,30 +120,32 @@ impl Feed {
         })
     }
 
-    /// Whether every protection group had a write quorum a moment ago. Replicas that hear so do not take this writer's place.
+    /// Whether every protection group had a write quorum a moment ago. While that holds, replicas do not take over from this
+    /// writer.
     #[must_use]
     pub fn can_commit(&self) -> bool {
         self.writable.is_running()
     }
 
-    /// Every group has a write quorum `now`, which counts for `length`.
+    /// Records that every group has a write quorum at `now`. The record is valid for `length`.
     pub(crate) fn found_writable(&self, now: Moment, length: Duration) {
         self.writable.renewed(now, length);
     }
 
-    /// Which cluster and volume this is of.
+    /// Returns the feed's cluster and volume IDs.
     #[must_use]
     pub fn identity(&self) -> (ClusterId, VolumeId) {
         self.identity
     }
 
-    /// Everything up to here is durable.
+    /// Returns the volume durable LSN.
     #[must_use]
     pub fn vdl(&self) -> Lsn {
         self.inner.lock().vdl
     }
 
-    /// A round goes to storage: each batch with its group and its last record; `last` is the round's.
+    /// Adds a round that is being sent to storage. Each batch comes with its group and last LSN, and `last` is the round's last
+    /// LSN.
     pub(crate) fn round(&self, batches: impl IntoIterator<Item = (usize, Bytes, Lsn)>, last: Lsn) {
         let mut inner = self.inner.lock();
         let mut round = Round { batches: Vec::new(), bytes: 0, last };
@@ -166,7 +169,7 @@ impl Feed {
         self.wake();
     }
 
-    /// Everything up to here is durable.
+    /// Advances the VDL and wakes the followers.
     pub(crate) fn durable(&self, vdl: Lsn) {
         let mut inner = self.inner.lock();
         self.bound.moves_on(inner.vdl);
@@ -179,11 +182,11 @@ impl Feed {
         self.wake();
     }
 
-    /// See [`crate::Volume::relay`].
+    /// Queues a durable point that the source's writer reported; see [`crate::Volume::relay`].
     pub(crate) fn relay(&self, said: Durable) {
         let mut inner = self.inner.lock();
         let relayed = inner.relayed.get_or_insert_default();
-        // Said anew of the same point: it is still the newest one.
+        // A newer report for the same VDL replaces the previous one.
         relayed.next.pop_back_if(|last| last.vdl == said.vdl);
         relayed.next.push_back(said);
         drop(inner);
@@ -198,12 +201,13 @@ impl Feed {
         &self.bound
     }
 
-    /// A follower in another region has made everything up to `lsn` durable there.
+    /// Records that a follower in another region has made all log up to `lsn` durable there.
     pub fn region_has(&self, lsn: Lsn) {
         self.bound.reached(lsn);
     }
 
-    /// A follower in another region needs log that is not kept here: storage nodes are to archive all that they have.
+    /// Asks the storage nodes to archive their log now, because a follower in another region needs log that is no longer retained
+    /// here.
     pub fn archive_soon(&self) {
         self.archive.notify_one();
     }
@@ -212,15 +216,15 @@ impl Feed {
         self.archive.notified().await;
     }
 
-    /// A commit with this LSN changes the catalog. To be said before the VDL can reach it.
+    /// Records that the commit at `lsn` changes the catalog. Must be called before the VDL can reach it.
     pub(crate) fn catalog_changes_at(&self, lsn: Lsn) {
         self.inner.lock().catalog.push_back(lsn);
     }
 
-    /// The members are these now.
+    /// Updates the group memberships.
     pub(crate) fn set_members(&self, members: &[PgInfo]) {
         let mut inner = self.inner.lock();
-        // An answer that is older than the last group must not take that group away.
+        // A response from before the last group was added must not remove that group.
         if inner.members.get(..members.len()) != Some(members) {
             let newer = inner.members.get(members.len()..).unwrap_or_default();
             inner.members = [members, newer].concat();
@@ -230,7 +234,7 @@ impl Feed {
         }
     }
 
-    /// The volume has this group now, unless that is known already.
+    /// Adds a new group, unless it is already known.
     pub(crate) fn add_group(&self, group: PgInfo) {
         let mut inner = self.inner.lock();
         if inner.members.len() == group.pg.0 as usize {
@@ -241,7 +245,7 @@ impl Feed {
         }
     }
 
-    /// The volume is closed: who follows has to look for its next writer.
+    /// Marks the volume as closed, so that followers look for its next writer.
     pub(crate) fn end(&self) {
         self.inner.lock().ended = true;
         self.wake();
@@ -253,8 +257,8 @@ impl Feed {
         }
     }
 
-    /// Begins to follow. Who has all log up to `has` goes on from there if what follows is kept; anybody else begins with an empty
-    /// cache.
+    /// Registers a follower. A follower that has all log up to `has` continues from there if the later log is retained; otherwise
+    /// it must start with an empty cache.
     #[must_use]
     pub fn follow(self: &Arc<Self>, has: Option<Lsn>) -> (Welcome, Follower) {
         let mut inner = self.inner.lock();
@@ -294,7 +298,8 @@ impl Inner {
         }
     }
 
-    /// What followers are told now: of a copy, the last point that the other writer spoke of.
+    /// Returns the durable point to report to followers. For copied log, this is the latest durable point that the source's writer
+    /// reported.
     fn said(&mut self, now: i64) -> Durable {
         let Some(relayed) = &mut self.relayed else {
             return Durable { vdl: self.vdl, catalog: self.catalog_at(self.vdl), at: now };
@@ -302,41 +307,41 @@ impl Inner {
         while let Some(next) = relayed.next.pop_front_if(|next| next.vdl <= self.vdl) {
             relayed.passed = Some(next);
         }
-        // Nothing was taken since this opening: it is as old as can be.
+        // Nothing has been relayed since this opening, so report the oldest possible time.
         relayed.passed.unwrap_or(Durable { vdl: self.begins, catalog: Lsn::ZERO, at: 0 })
     }
 
-    /// The last commit at or below `vdl` that changed the catalog, as far as it is remembered.
+    /// Returns the last known commit at or below `vdl` that changed the catalog.
     fn catalog_at(&self, vdl: Lsn) -> Lsn {
         self.catalog.iter().copied().take_while(|lsn| *lsn <= vdl).last().unwrap_or(Lsn::ZERO)
     }
 }
 
-/// Somebody who follows.
+/// One follower's position in the feed.
 #[derive(Debug)]
 pub struct Follower {
     feed: Arc<Feed>,
-    /// Number of the next round.
+    /// The number of the next round to send.
     next: u64,
     told: Durable,
     memberships: u64,
     moved: watch::Receiver<u64>,
 }
 
-/// A follower is further behind than the log that is kept for it.
+/// The error for a follower that has fallen behind the retained log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the log that comes next is not kept any more")]
+#[error("the writer no longer retains the log that this follower needs")]
 pub struct Behind;
 
 impl Follower {
-    /// Resolves when there may be something new.
+    /// Resolves when the feed may have new messages.
     pub async fn moved(&mut self) {
-        // The sender lives as long as the feed, which this holds.
+        // This cannot fail, because this follower keeps the feed and its sender alive.
         let _ = self.moved.changed().await;
     }
 
-    /// What is new, in the order in which it is to be sent, and whether there is more at once. The VDL is told behind the log that
-    /// it covers. `now` is the writer's clock in microseconds, from which a replica learns how far behind it is.
+    /// Returns the new messages in sending order, and whether more are available immediately. The VDL is sent after the log that
+    /// it covers. `now` is the writer's clock in microseconds, from which a replica computes its lag.
     ///
     /// # Errors
     /// [`Behind`].
@@ -358,7 +363,7 @@ impl Follower {
             news.extend(round.batches.iter().cloned().map(ToReplica::Batch));
         }
         let said = inner.said(now);
-        // What is said anew of the same point wakes, too, and takes the place of a sign of life.
+        // A new relayed report for the same VDL is also sent, and serves as a heartbeat.
         if said.vdl > self.told.vdl || (inner.relayed.is_some() && said != self.told) {
             self.told = said;
             news.push(ToReplica::Durable(said));
@@ -366,7 +371,7 @@ impl Follower {
         Ok((news, false))
     }
 
-    /// Whether all was taken that there will ever be.
+    /// Whether the feed has ended and this follower has taken all its messages.
     #[must_use]
     pub fn is_over(&self) -> bool {
         let mut inner = self.feed.inner.lock();
@@ -374,11 +379,11 @@ impl Follower {
         inner.ended && self.next == inner.gone + inner.rounds.len() as u64 && is_told
     }
 
-    /// A sign of life, for when there is nothing new.
+    /// Returns a heartbeat message, to be sent when there is nothing new.
     #[must_use]
     pub fn alive(&mut self, now: i64) -> ToReplica {
         let said = self.feed.inner.lock().said(now);
-        // What has moved on meanwhile is told behind its log.
+        // If the VDL has advanced meanwhile, it must not be reported before its log.
         if said.vdl == self.told.vdl {
             self.told = said;
         }
@@ -463,7 +468,7 @@ mod tests {
     fn who_has_what_is_kept_goes_on() {
         let feed = feed();
         round(&feed, 5, 110);
-        // A replica of the writer before, which had sent it more than became durable.
+        // A replica of the previous writer, which had received more log than became durable.
         let (welcome, mut follower) = feed.follow(Some(Lsn(104)));
         assert_eq!((welcome.goes_on, welcome.begins), (true, Lsn(100)));
         assert_eq!(summary(&follower.take(0).expect("kept").0), ["batch 5", "durable 100 0"]);

@@ -1,16 +1,16 @@
-//! Group commit: decides when the next round of log goes out. A pure core.
+//! Group commit: a pure state machine that decides when to send the next round of log.
 //!
-//! A round costs a request, a flush and an answer on each of six storage nodes whatever is in it, so it takes along as much as
-//! it can without delaying a commit in vain (docs/decisions/0016, 0026, 0028):
-//! - log that no commit waits for gathers for a moment, or until it is much;
-//! - a commit waits for company, for two rounds' time at most, while more transactions are open than wait to be durable:
-//!   with as many, the answered sessions and the working ones take turns, and waiting longer would leave both idle;
-//! - sessions that the round before answered are likely back at once. The next round waits until most are, for one round's time
-//!   at most: they do not count as open before their next statement has come;
-//! - where no company came, because the open transactions are idle or only read, the sender does not wait for some rounds, for
-//!   twice as many each time.
+//! A round costs a request, a flush and a reply on each of six storage nodes regardless of its size. Each round therefore includes
+//! as much as possible without delaying a commit needlessly (docs/decisions/0016, 0026, 0028):
+//! - Log that no commit waits for accumulates for a short time, or until it is large.
+//! - A commit waits for other commits, for at most two round times, while open transactions outnumber waiting commits. Once the
+//!   numbers are equal, the two sets of sessions alternate, and waiting longer would leave both idle.
+//! - Sessions that the previous round acknowledged are likely to commit again soon, but do not count as open until their next
+//!   statement arrives. The next round waits for most of them, for at most one round time.
+//! - If waiting gained no commits, because the open transactions are idle or read-only, the sender skips waiting for some rounds,
+//!   and doubles that number each time.
 //!
-//! PostgreSQL's `commit_delay` and `commit_siblings` say the same with constants.
+//! PostgreSQL's `commit_delay` and `commit_siblings` do the same with fixed values.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -20,60 +20,60 @@ use sextant_node::tries::Tries;
 
 use crate::host::Moment;
 
-/// How long log gathers that no commit waits for. Far below what a replica may lag, far above the time between two commits
-/// of a busy engine, whose rounds take it along.
+/// How long log accumulates when no commit waits for it. This is far below the tolerated replica lag, and far above the commit
+/// interval of a busy engine, whose rounds include such log.
 const GATHER: Duration = Duration::from_millis(10);
-/// So much log goes out although no commit waits for it. Bytes.
+/// The amount of log, in bytes, that is sent even if no commit waits for it.
 pub(crate) const GATHERED_BYTES: u64 = 64 * 1024;
-/// How long a commit waits for open transactions, in rounds' usual time.
+/// How long a commit waits for open transactions, in average round times.
 const FOR_OPEN: u32 = 2;
-/// How long it waits for sessions that the round before answered, from that one's end on. Clients that think are not back by
-/// then, and wait little for one another.
+/// How long a commit waits for the sessions that the previous round acknowledged, in average round times from that round's end.
+/// Clients with think time are not back by then, so they delay each other little.
 const FOR_BACK: u32 = 1;
-/// How long a commit waits for company at most, however long rounds take.
+/// The maximum time that a commit waits for other commits, however slow the rounds are.
 const PATIENCE_MAX: Duration = Duration::from_millis(4);
-/// The next round waits for so many quarters of the commits that the last one answered or left behind. All of them would wait
-/// for the slowest.
+/// The share, in quarters, of the commits acknowledged or left waiting by the last round that the next round waits for. Waiting
+/// for all would mean waiting for the slowest.
 const MOST: usize = 3;
 
-/// What there is to send.
+/// The log and commits that have accumulated for the next round.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Gathered {
-    /// Bytes logged since the round before.
+    /// The number of bytes logged since the previous round.
     pub(crate) bytes: u64,
-    /// Commits that wait for a record among them.
+    /// The number of commits that wait for this log.
     pub(crate) waiting: usize,
-    /// Open transactions; those that wait to be durable are none any more.
+    /// The number of open transactions, excluding those that wait for durability.
     pub(crate) open: usize,
 }
 
-/// When to send.
+/// The decision on when to send the next round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Next {
-    /// There is nothing.
+    /// There is nothing to send.
     Nothing,
-    /// Look again then, or when more commits wait.
+    /// Decide again at this time, or when more commits are waiting.
     At(Moment),
     Now(Why),
 }
 
-/// Why a round goes out.
+/// The reason why a round is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Why {
-    /// It is large.
+    /// The accumulated log has reached the size limit.
     Much,
-    /// No commit waits for it, and it has gathered long enough.
+    /// No commit waits for the log, and it has accumulated long enough.
     Gathered,
-    /// As many commits wait as transactions are at work.
+    /// At least as many commits are waiting as transactions are open.
     Together,
-    /// More are at work than wait, but that did not help the last time.
+    /// More transactions are open than commits are waiting, but waiting did not help the last time.
     Alone,
-    /// The commits have waited long enough for others.
+    /// The commits have waited long enough for other commits.
     Patient,
 }
 
 impl Why {
-    /// Its label in metrics.
+    /// Returns the reason's label in metrics.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Why::Much => "much",
@@ -85,40 +85,40 @@ impl Why {
     }
 }
 
-/// Waiting for company.
+/// A wait for more commits that is in progress.
 #[derive(Debug)]
 struct Wait {
     since: Moment,
-    /// Commits that waited when it began.
+    /// The number of commits that were waiting when the wait began.
     found: usize,
 }
 
-/// Sessions that commit one round after the other.
+/// The sessions that are expected to commit again in the next round.
 #[derive(Debug)]
 struct Committers {
-    /// Most of them: so many commits are to wait.
+    /// The number of waiting commits that counts as most of these sessions.
     most: usize,
-    /// The next round waits for them until then.
+    /// The time until which the next round waits for these sessions.
     until: Moment,
 }
 
-/// See the module.
+/// The state of the group commit policy.
 #[derive(Debug, Default)]
 pub(crate) struct GroupCommit {
-    /// When what gathers goes out although no commit waits for it.
+    /// When the accumulated log is sent even if no commit waits for it.
     gather_until: Option<Moment>,
     wait: Option<Wait>,
-    /// The round that is on its way: when it was sent, and how many commits waited for it.
+    /// The send time of the round in flight, and the number of commits that wait for it.
     sent: Option<(Moment, usize)>,
     committers: Option<Committers>,
-    /// What a round takes as a rule.
+    /// The moving average duration of a round.
     usual: Option<Duration>,
-    /// Whether waiting for company is worth a try in this round.
+    /// The backoff that decides whether this round should wait for more commits.
     tries: Tries,
 }
 
 impl GroupCommit {
-    /// What to do with what there is, while no round is on its way.
+    /// Decides whether to send the accumulated log. Call it only while no round is in flight.
     pub(crate) fn next(&mut self, now: Moment, log: Gathered) -> Next {
         if log.bytes >= GATHERED_BYTES {
             return Next::Now(Why::Much);
@@ -140,7 +140,7 @@ impl GroupCommit {
         if until <= now { Next::Now(Why::Patient) } else { Next::At(until) }
     }
 
-    /// How many commits are to wait because the sessions that the last round answered are expected back.
+    /// Returns how many waiting commits to expect from the sessions that the last round acknowledged.
     pub(crate) fn expected(&self, now: Moment) -> usize {
         self.committers.as_ref().filter(|of| of.until > now).map_or(0, |of| of.most)
     }
@@ -158,7 +158,7 @@ impl GroupCommit {
         if until <= now { Next::Now(Why::Gathered) } else { Next::At(until) }
     }
 
-    /// A round goes out, for which so many commits wait.
+    /// Records that a round with `waiting` commits is being sent.
     pub(crate) fn send(&mut self, now: Moment, waiting: usize) {
         self.gather_until = None;
         self.sent = Some((now, waiting));
@@ -169,7 +169,7 @@ impl GroupCommit {
         }
     }
 
-    /// The round that was on its way is durable, and so many commits wait for the next one. Returns how long it took.
+    /// Records that the round in flight is durable, while `waiting` commits wait for the next one. Returns the round's duration.
     pub(crate) fn end(&mut self, now: Moment, waiting: usize) -> Duration {
         let Some((sent, answered)) = self.sent.take() else { return Duration::ZERO };
         let took = now.saturating_sub(sent);
@@ -191,7 +191,7 @@ mod tests {
         Gathered { bytes: 100, waiting, open }
     }
 
-    /// One whose rounds take `round`, and whose last one is so long ago that no session is expected back.
+    /// Returns a state whose rounds take `round`, and whose last round is so old that no session is expected back.
     fn used_to(round: Duration, now: Moment) -> GroupCommit {
         let mut commits = GroupCommit::default();
         let sent = now - 100 * round;
@@ -237,7 +237,7 @@ mod tests {
         );
     }
 
-    /// How many of `rounds` rounds with these waited.
+    /// Runs `rounds` rounds and returns how many of them waited.
     fn waits(commits: &mut GroupCommit, now: Moment, rounds: usize, came: usize) -> usize {
         let mut waits = 0;
         for _ in 0..rounds {

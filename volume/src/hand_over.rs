@@ -1,10 +1,10 @@
-//! To whom this writer is to hand its volume over, once an operator wants that.
+//! An operator's request that this writer hand its volume over to another instance.
 
 use std::sync::OnceLock;
 
 use tokio::sync::Notify;
 
-/// See the module. The first wish counts.
+/// A pending switchover request. Only the first request counts.
 #[derive(Debug, Default)]
 pub(crate) struct HandOver {
     successor: OnceLock<String>,
@@ -12,7 +12,7 @@ pub(crate) struct HandOver {
 }
 
 impl HandOver {
-    /// Notes who is to write next.
+    /// Requests a switchover to `successor`.
     pub(crate) fn wish(&self, successor: String) {
         if self.successor.set(successor).is_ok() {
             self.said.notify_waiters();
@@ -23,7 +23,7 @@ impl HandOver {
         self.successor.get().map(String::as_str)
     }
 
-    /// Resolves when there is such a wish.
+    /// Resolves when a switchover has been requested.
     pub(crate) async fn wait(&self) {
         loop {
             let said = self.said.notified();

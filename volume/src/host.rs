@@ -1,10 +1,9 @@
-//! The machine under the driver, behind a seam: a clock, timers, tasks and connections. Together with
-//! [`Directory`](crate::directory::Directory) it is all that the driver asks for, so the simulator runs the same driver in
-//! virtual time.
+//! The driver's interface to its machine: a clock, timers, tasks and connections. The driver needs only this and
+//! [`Directory`](crate::directory::Directory), so the simulator can run the same driver in virtual time.
 //!
-//! What must hold: between the two seams the driver depends on no clock, thread, hash order or chance. Its tasks wait for a
-//! future of a seam or for each other, by `tokio::sync`, which needs no runtime. A `select!` is always `biased`: the others
-//! draw the order in which they look.
+//! Invariants: apart from these two traits, the driver depends on no clock, thread, hash order or randomness. Its tasks wait only
+//! for the traits' futures, or for each other through `tokio::sync`, which needs no runtime. Every `select!` is `biased`, because
+//! otherwise it polls in random order.
 
 use std::future::poll_fn;
 use std::io::{self, IoSlice};
@@ -19,33 +18,33 @@ use bytes::BytesMut;
 use rustix::time::{ClockId, clock_gettime};
 use sextant_node::inside::{self, Stream};
 
-/// A boxed future that stays on its thread.
+/// A boxed future that is not `Send`.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
-/// Time since a moment of the host's choice, the same one for the host's whole life.
+/// A point in time, measured from an arbitrary origin that is fixed for the host's lifetime.
 pub type Moment = Duration;
 
-/// The host's clock, for every thread of the process.
+/// The host's clock, usable from every thread of the process.
 pub trait Clock: Send + Sync {
-    /// The time. Never goes back, and goes on while the machine is suspended: so do leases.
+    /// Returns the current time. It never goes back, and it advances while the machine is suspended, as leases require.
     fn now(&self) -> Moment;
 }
 
-/// The seam. One thread uses it.
+/// The clock, timers, tasks and connections that the driver uses from its single thread.
 pub trait Host {
-    /// The clock.
+    /// Returns the clock, for use on other threads.
     fn clock(&self) -> Arc<dyn Clock>;
 
-    /// What it shows.
+    /// Returns the clock's current time.
     fn now(&self) -> Moment;
 
-    /// Unix time in microseconds, by a clock that may leap: for people who look for a time in the log, and nothing else.
-    /// 0 where nobody knows.
+    /// Returns the Unix time in microseconds, or 0 if it is unknown. This clock may jump, so it is used only to let users find a
+    /// time in the log.
     fn unix_micros(&self) -> u64 {
         0
     }
 
-    /// The same in seconds.
+    /// Returns the Unix time in seconds, or 0 if it is unknown.
     fn second(&self) -> u32 {
         u32::try_from(self.unix_micros() / 1_000_000).unwrap_or(0)
     }
@@ -53,31 +52,31 @@ pub trait Host {
     /// Resolves when `time` has passed.
     fn sleep(&self, time: Duration) -> LocalFuture<'static, ()>;
 
-    /// Runs a task beside the others, on the same thread. It does not begin before the caller waits.
+    /// Spawns a task on the same thread. It does not start until the caller yields.
     fn spawn(&self, task: LocalFuture<'static, ()>);
 
-    /// Connects to a storage node. The caller limits the time.
+    /// Connects to a storage node. The caller must apply a timeout.
     fn connect(&self, addr: SocketAddr) -> LocalFuture<'static, io::Result<Rc<dyn Connection>>>;
 }
 
-/// A byte stream in both directions that keeps its order or breaks. Calls return at once; at most one task polls each direction.
+/// A bidirectional, ordered byte stream. Its methods never block, and at most one task polls each direction.
 pub trait Connection {
-    /// Resolves when [`Connection::try_read`] is worth a call.
+    /// Resolves when [`Connection::try_read`] may make progress.
     fn poll_readable(&self, context: &mut Context<'_>) -> Poll<io::Result<()>>;
 
-    /// Appends what has arrived to `buffer`, as much as it has room for. Zero when the peer has closed the connection;
-    /// [`io::ErrorKind::WouldBlock`] when nothing has arrived.
+    /// Appends received bytes to `buffer`, up to its capacity. Returns zero if the peer has closed the connection, and
+    /// [`io::ErrorKind::WouldBlock`] if nothing has arrived.
     fn try_read(&self, buffer: &mut BytesMut) -> io::Result<usize>;
 
-    /// Resolves when [`Connection::try_write`] is worth a call.
+    /// Resolves when [`Connection::try_write`] may make progress.
     fn poll_writable(&self, context: &mut Context<'_>) -> Poll<io::Result<()>>;
 
-    /// Takes bytes off the front of `parts` and returns how many; [`io::ErrorKind::WouldBlock`] when it has room for none.
-    /// The same bytes are to be offered again then.
+    /// Writes a prefix of `parts` and returns its length. Returns [`io::ErrorKind::WouldBlock`] if there is no room; the caller
+    /// must then retry with the same bytes.
     fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize>;
 }
 
-/// Time since the machine was started. `std::time::Instant` stands while it is suspended.
+/// The time since boot. Unlike `std::time::Instant`, it advances while the machine is suspended.
 #[derive(Debug, Clone, Copy)]
 struct BootClock;
 
@@ -88,7 +87,7 @@ impl Clock for BootClock {
     }
 }
 
-/// The real machine: its clock, tokio's timers and sockets, and the `LocalSet` that the caller runs in.
+/// The real host: the boot clock, Tokio's timers and sockets, and the caller's `LocalSet`.
 #[derive(Debug, Clone, Copy)]
 pub struct TokioHost;
 
@@ -140,10 +139,10 @@ impl Connection for TcpConnection {
     }
 }
 
-/// Waits for `future`, at most for `time`; `None` when that was too short.
+/// Waits for `future` for at most `time`. Returns `None` on timeout.
 pub async fn timeout<F: Future>(host: &dyn Host, time: Duration, future: F) -> Option<F::Output> {
     let mut future = pin!(future);
-    // Most futures are through before a timer is worth its memory.
+    // Allocate the timer lazily, because most futures are ready at the first poll.
     let mut late: Option<LocalFuture<'static, ()>> = None;
     poll_fn(|context| match future.as_mut().poll(context) {
         Poll::Ready(value) => Poll::Ready(Some(value)),

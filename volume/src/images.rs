@@ -1,5 +1,5 @@
-//! Pages that are asked for together, whole or in excerpts. They are asked for by as few requests as that takes, and checked by whoever asked: the driver's
-//! thread serves everybody.
+//! Multi-page reads of full or filtered pages. Pages are fetched in as few requests as possible and verified on the caller's
+//! thread, because the driver's thread is shared.
 
 use std::ops::Deref;
 use std::pin::Pin;
@@ -17,18 +17,18 @@ use crate::metrics::METRICS;
 
 static ZERO: [u8; PAGE_SIZE] = [0; PAGE_SIZE];
 
-/// A page's image among others: it shares the memory of their answer, which is free once all of them are dropped.
+/// A page image from a multi-page read. It shares the reply's buffer, which is freed when all of its images are dropped.
 #[derive(Clone)]
 pub struct PageImage(Bytes);
 
 impl PageImage {
-    /// The zero page.
+    /// Returns the all-zero page.
     #[must_use]
     pub fn zero() -> PageImage {
         PageImage(Bytes::from_static(&ZERO))
     }
 
-    /// The image that `bytes` are, unless they are damaged or of another page.
+    /// Wraps `bytes` after verifying their size, checksum and page ID.
     fn checked(bytes: Bytes, page: PageId) -> Result<PageImage, String> {
         let image =
             bytes.first_chunk().filter(|_| bytes.len() == PAGE_SIZE).ok_or("a page of another size")?;
@@ -57,22 +57,23 @@ impl std::fmt::Debug for PageImage {
     }
 }
 
-/// Excerpts that are on their way, whether somebody waits for them or not: one for each page, or `None` for one that is to be read whole.
+/// A read of filtered pages that proceeds whether or not it is awaited. It yields one entry per page, which is `None` if the page
+/// must be read in full.
 pub type Excerpts = Pin<Box<dyn Future<Output = Vec<Option<Excerpt>>> + Send + Sync>>;
 
-/// What storage answers that makes no excerpts.
+/// Returns the result for a store that cannot filter pages.
 pub(crate) fn no_excerpts(pages: &[PageId]) -> Excerpts {
     Box::pin(std::future::ready(vec![None; pages.len()]))
 }
 
-/// The pages as one request each can ask for them, in their order: none has pages of two protection groups.
+/// Splits `pages`, in order, into slices that each fit one request and belong to one protection group.
 pub(crate) fn requests(geometry: Geometry, pages: &[PageId]) -> impl Iterator<Item = &[PageId]> {
     let in_one_group = move |page: &PageId, next: &PageId| geometry.pg_of(*page) == geometry.pg_of(*next);
     pages.chunk_by(in_one_group).flat_map(|some| some.chunks(Request::READ_PAGES_MAX))
 }
 
-/// Asks the driver for the pages of one request, at once. What comes of it has an image for each page, or `None` for one that is to be
-/// read by itself.
+/// Immediately sends one multi-page read to the driver. The future yields an image per page, or `None` for a page that must be
+/// read individually.
 pub(crate) fn ask(
     commands: &mpsc::UnboundedSender<Command>,
     pages: &[PageId],
@@ -87,7 +88,7 @@ pub(crate) fn ask(
     }
 }
 
-/// The same for their excerpts.
+/// Immediately sends the driver one read of filtered pages.
 pub(crate) fn ask_excerpts(
     commands: &mpsc::UnboundedSender<Command>,
     pages: &[PageId],
@@ -114,12 +115,12 @@ fn send(
 ) -> oneshot::Receiver<Option<PagesCame>> {
     let (reply, answer) = oneshot::channel();
     let wanted = PagesRead { pages: pages.to_vec(), at, statement: statement::current(), selection };
-    // Without a driver nobody answers, and whoever asks for one page is told why.
+    // If the driver has stopped there is no reply, and the single-page fallback reports the reason.
     let _ = commands.send(Command::ReadPages { wanted, reply });
     answer
 }
 
-/// What comes of several requests, which are on their way already.
+/// Awaits several requests that are already in flight and concatenates their results.
 pub(crate) async fn all<T>(asked: Vec<impl Future<Output = Vec<T>>>) -> Vec<T> {
     let mut images = Vec::new();
     for answer in asked {
@@ -136,7 +137,7 @@ fn check(pages: &[PageId], from: NodeId, results: Vec<PageResult>) -> Vec<Option
             Ok(image) => Some(image),
             Err(error) => {
                 count("damaged", 1);
-                tracing::error!(node = %from, %page, error, "a storage node sent a damaged page; it is asked for again");
+                tracing::error!(node = %from, %page, error, "a storage node sent a damaged page; reading it again");
                 None
             }
         },

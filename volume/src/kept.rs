@@ -1,7 +1,8 @@
-//! A volume whose log is another one's: records keep their LSNs, and nothing else is ever appended.
+//! Operations for a follower volume, whose log is copied from another volume. Records keep their original LSNs, and nothing else
+//! is ever appended.
 //!
-//! What must hold: only log is appended that the other volume cannot take back, and no record ends above [`Volume::reach`]. The next
-//! opening voids all above its VDL up to there, and new LSNs begin behind that.
+//! Invariants: only log that the source volume can no longer truncate is appended, and no record ends above [`Volume::reach`]. The
+//! next opening truncates everything from its VDL up to that LSN, and new LSNs begin after it.
 
 use std::sync::atomic::Ordering::SeqCst;
 
@@ -11,24 +12,26 @@ use crate::follow::Durable;
 use crate::{Volume, VolumeError};
 
 impl Volume {
-    /// Appends a mini-transaction whose changes have their LSNs, all above [`crate::LogStore::last`]. Its pages have protection groups.
+    /// Appends a copied mini-transaction whose changes already have LSNs, all above [`crate::LogStore::last`]. The protection
+    /// groups of its pages must exist.
     pub fn append_kept(&self, mtr: &mut Mtr) -> Lsn {
         self.shared.log.append_kept(mtr)
     }
 
-    /// No record may end above. It moves with the VDL; a log that leaps further needs another opening ([`crate::OpenOptions::reach`]).
+    /// Returns the LSN above which no record may end. It advances with the VDL. If the source's LSNs jump beyond it, the volume
+    /// must be reopened ([`crate::OpenOptions::reach`]).
     #[must_use]
     pub fn reach(&self) -> Lsn {
         self.shared.log.quota.limit()
     }
 
-    /// Replicas of this volume see it as of such points alone, with what the other one's writer said of them. To be told before the log up
-    /// to there is appended.
+    /// Forwards a durable point from the source's writer to this volume's replicas, which see the volume only as of such points.
+    /// Must be called before the log up to that point is appended.
     pub fn relay(&self, said: Durable) {
         self.shared.feed.relay(said);
     }
 
-    /// Resolves when `lsn` is durable, whatever bound there is for commits.
+    /// Resolves when `lsn` is durable, ignoring any cross-region lag bound on commits.
     ///
     /// # Errors
     /// As [`crate::LogStore::durable`].
@@ -36,7 +39,8 @@ impl Volume {
         self.shared.commits.durable(lsn).await
     }
 
-    /// Whether what is appended says in which second that was. While the volume is no database yet no time leads there.
+    /// Sets whether appended batches carry a timestamp. Disable it while the volume is not yet a consistent database, so that no
+    /// point in time resolves to that state.
     pub fn tell_seconds(&self, tells: bool) {
         self.shared.untimed.store(!tells, SeqCst);
     }

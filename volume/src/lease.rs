@@ -1,8 +1,8 @@
-//! The writer's lease as this process sees it: until its end no other instance is granted the volume, so what is read here is
-//! the newest state. Any thread may ask.
+//! The writer's lease as this process sees it. Until it expires no other instance is granted the volume, so reads here see the
+//! latest state. Any thread may check it.
 //!
-//! The end is counted from before the request that was granted or renewed had been sent, by a clock that goes on while the
-//! machine is suspended. The metadata leader counts from the request's arrival, which is later.
+//! The expiry is measured from before the acquire or renew request was sent, on a clock that advances during suspend. The metadata
+//! leader measures from the request's arrival, which is later.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use crate::host::{Clock, Moment};
 
-/// See the module.
+/// The local view of a lease's expiry time.
 pub(crate) struct Lease {
     clock: Arc<dyn Clock>,
-    /// In microseconds of the clock; 0 before the first grant.
+    /// The expiry time in microseconds of the clock, or 0 before the first grant.
     ends: AtomicU64,
-    /// When the request was sent that gave it its end.
+    /// When the request that set the expiry was sent.
     asked: AtomicU64,
 }
 
@@ -26,18 +26,18 @@ impl std::fmt::Debug for Lease {
 }
 
 impl Lease {
-    /// A lease that does not run.
+    /// Creates a lease that is not valid yet.
     pub(crate) fn new(clock: Arc<dyn Clock>) -> Lease {
         Lease { clock, ends: AtomicU64::new(0), asked: AtomicU64::new(0) }
     }
 
-    /// A request that was sent at `sent` gave it this length.
+    /// Extends the lease to `length` after `sent`, the time at which the request was sent.
     pub(crate) fn renewed(&self, sent: Moment, length: Duration) {
         self.asked.fetch_max(sent.as_micros() as u64, SeqCst);
         self.ends.fetch_max((sent + length).as_micros() as u64, SeqCst);
     }
 
-    /// For how long nobody has said that it is still this writer's.
+    /// Returns the time since the last successful acquire or renew request was sent.
     pub(crate) fn age(&self) -> Duration {
         self.clock.now().saturating_sub(Duration::from_micros(self.asked.load(SeqCst)))
     }

@@ -1,5 +1,5 @@
-//! The storage driver. Any paged engine can sit on it: it hands out LSNs, sends redo to six segments a protection
-//! group, tracks PGCL, VCL and VDL, answers commits, reads pages, and opens (and so fences) volumes.
+//! The storage driver, on which any page-based engine can run. It allocates LSNs, sends redo to the six segments of each
+//! protection group, tracks PGCL, VCL and VDL, acknowledges commits, reads pages, and opens (and thereby fences) volumes.
 
 mod bound;
 mod candidacy;

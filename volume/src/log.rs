@@ -1,13 +1,13 @@
-//! The append side: one short lock under which LSNs are allocated, records are encoded into the open batch of their
-//! protection group, and the three chains are linked. An append never waits.
+//! The append path. Under one short lock it allocates LSNs, encodes records into their protection group's open batch, and links
+//! the volume, group and page chains. An append never waits.
 //!
-//! A batch is submitted at its first record and keeps filling until the sender takes it. Taking takes everything that
-//! was logged, so what has been taken is always a prefix of the volume's log that ends at a consistency point: whole
-//! mini-transactions are appended under the lock.
+//! A batch is available to the sender from its first record and keeps filling until the sender takes it. The sender always takes
+//! everything, and mini-transactions are appended atomically under the lock. The taken log is therefore always a prefix that ends
+//! at a consistency point.
 //!
-//! The sender is woken by the first record since it last took, by the first commit that waits, by much log, and when as many
-//! commits wait as it expects and as transactions are open. While a round is on its way nothing wakes it: it looks at the
-//! round's end. [`crate::group_commit`] decides when it takes what is there.
+//! The sender is woken by the first record since its last take, by the first waiting commit, by a large amount of log, and when
+//! the waiting commits reach both the expected number and the number of open transactions. It is not woken while a round is in
+//! flight, because it checks the log when the round ends. [`crate::group_commit`] decides when it takes the log.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::SeqCst};
@@ -24,26 +24,26 @@ use crate::metrics::METRICS;
 pub(crate) struct Log {
     inner: Mutex<Inner>,
     pub(crate) quota: Arc<LogQuota>,
-    /// Copy of the next LSN, for a look without the lock.
+    /// A copy of the next LSN that can be read without the lock.
     next: AtomicU64,
     epoch: VolumeEpoch,
     geometry: Geometry,
     /// A batch over this size is closed and another one opened.
     batch_bytes: usize,
-    /// Transactions that may commit.
+    /// The number of open transactions, which may commit.
     pub(crate) open: Arc<AtomicUsize>,
     wake: Wake,
 }
 
-/// Decides when the sender is woken, between two takes.
+/// The state that decides when to wake the sender between two takes.
 struct Wake {
-    /// Next LSN at the last take.
+    /// The next LSN at the time of the last take.
     taken: AtomicU64,
-    /// Commits that wait for a record above.
+    /// The number of commits that wait for a record not yet taken.
     waiting: AtomicUsize,
-    /// The sender expects so many of them.
+    /// The number of waiting commits that the sender expects.
     expected: AtomicUsize,
-    /// A round is on its way: the sender looks at its end.
+    /// Whether a round is in flight. The sender checks the log when it ends.
     busy: AtomicBool,
     notify: Notify,
 }
@@ -52,7 +52,7 @@ struct Inner {
     next: Lsn,
     last: Lsn,
     groups: Vec<Group>,
-    /// Groups with an open batch, in the order of its first LSN.
+    /// The groups with an open batch, ordered by the batch's first LSN.
     open: Vec<usize>,
     full: Vec<Filled>,
 }
@@ -64,35 +64,35 @@ struct Group {
     builder: BatchBuilder,
 }
 
-/// Where a batch begins in the volume.
+/// The first LSN of a batch and its links to earlier records.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Start {
     pub(crate) first: Lsn,
-    /// Volume predecessor of `first`.
+    /// The volume's record that precedes `first`.
     pub(crate) prev_volume: Lsn,
     /// Last consistency point below `first`.
     pub(crate) cpl_before: Lsn,
-    /// Segment chain link of `first`.
+    /// The protection group's record that precedes `first`.
     pub(crate) prev_pg: Lsn,
 }
 
-/// A batch that gets no more records; not sealed yet.
+/// A batch that is closed to new records but not sealed yet.
 pub(crate) struct Filled {
     pub(crate) group: usize,
     pub(crate) start: Start,
     pub(crate) builder: BatchBuilder,
 }
 
-/// Everything logged since the round before.
+/// All log written since the previous round.
 pub(crate) struct Round {
-    /// In the order of first LSNs.
+    /// The batches, ordered by first LSN.
     pub(crate) batches: Vec<Filled>,
-    /// Last record of the volume's log; a consistency point.
+    /// The last LSN of the volume's log, which is a consistency point.
     pub(crate) last: Lsn,
 }
 
 impl Log {
-    /// A log whose newest record is `last` and that goes on above `base`; LSNs are limited by `base` + `lal`.
+    /// Creates a log whose newest record is `last` and whose new LSNs start above `base`. LSNs are limited to `base` + `lal`.
     pub(crate) fn new(
         epoch: VolumeEpoch,
         geometry: Geometry,
@@ -120,7 +120,7 @@ impl Log {
         }
     }
 
-    /// Adds the next protection group; its newest record is `last`.
+    /// Adds the next protection group, whose newest record is `last`.
     pub(crate) fn add_group(&self, segment: SegmentId, last: Lsn) {
         let mut inner = self.inner.lock();
         debug_assert_eq!(inner.groups.len(), segment.pg.0 as usize);
@@ -132,7 +132,7 @@ impl Log {
         });
     }
 
-    /// How many protection groups can be written.
+    /// Returns the number of writable protection groups.
     pub(crate) fn groups(&self) -> usize {
         self.inner.lock().groups.len()
     }
@@ -141,12 +141,12 @@ impl Log {
         Lsn(self.next.load(SeqCst))
     }
 
-    /// Last record so far.
+    /// Returns the LSN of the last record.
     pub(crate) fn last(&self) -> Lsn {
         self.inner.lock().last
     }
 
-    /// See [`crate::LogStore::append`].
+    /// Appends a mini-transaction; see [`crate::LogStore::append`].
     pub(crate) fn append(&self, reservation: Reservation, mtr: &mut Mtr, on_lsn: &mut dyn FnMut(Lsn)) -> Lsn {
         assert!(
             !mtr.is_empty() && mtr.max_log_bytes() as u64 <= reservation.bytes,
@@ -171,8 +171,8 @@ impl Log {
         lsn
     }
 
-    /// Appends a mini-transaction of another region's log, whose changes have their LSNs, above all that there is. Nothing is reserved for
-    /// it: the caller keeps to [`LogQuota::limit`].
+    /// Appends a mini-transaction from another region's log. Its changes already have LSNs, above all existing ones. No space is
+    /// reserved, so the caller must respect [`LogQuota::limit`].
     pub(crate) fn append_kept(&self, mtr: &mut Mtr) -> Lsn {
         let (lsn, gathered, bytes) = {
             let mut inner = self.inner.lock();
@@ -190,7 +190,7 @@ impl Log {
         lsn
     }
 
-    /// Counts a commit that waits for `lsn`, unless that is on its way already.
+    /// Counts a commit that waits for `lsn`, unless that record was already taken for sending.
     pub(crate) fn count_waiting_commit(&self, lsn: Lsn) {
         if lsn.0 < self.wake.taken.load(SeqCst) {
             return;
@@ -205,22 +205,22 @@ impl Log {
         waiting >= self.open.load(SeqCst) && waiting >= self.wake.expected.load(SeqCst)
     }
 
-    /// Sets how many waiting commits wake the sender, if as many wait as transactions are open. True when they may have come
-    /// before they could be seen to be enough: the sender looks once more.
+    /// Sets how many waiting commits wake the sender, provided that they also reach the number of open transactions. Returns true
+    /// if enough may already have arrived without waking it, in which case the sender must check again.
     pub(crate) fn expect_commits(&self, waiting: usize) -> bool {
         let before = self.wake.expected.swap(waiting, SeqCst);
         before > waiting && self.are_enough(self.wake.waiting.load(SeqCst))
     }
 
-    /// Wakes the sender unless a round is on its way. An appender changes the log before it looks at `busy`, and the sender
-    /// looks at the log after it has cleared `busy`: one of them sees the other.
+    /// Wakes the sender unless a round is in flight. An appender changes the log before it reads `busy`, and the sender reads the
+    /// log after it clears `busy`, so at least one of them sees the other.
     fn wake_idle_sender(&self) {
         if !self.wake.busy.load(SeqCst) {
             self.wake_sender();
         }
     }
 
-    /// Says whether a round is on its way. The sender looks at the log after it has cleared this.
+    /// Sets whether a round is in flight. The sender must check the log after clearing this.
     pub(crate) fn set_busy(&self, busy: bool) {
         self.wake.busy.store(busy, SeqCst);
     }
@@ -229,21 +229,21 @@ impl Log {
         self.wake.notify.notify_one();
     }
 
-    /// Resolves when the sender is to look at the log.
+    /// Resolves when the sender should check the log.
     pub(crate) async fn sender_woken(&self) {
         self.wake.notify.notified().await;
     }
 
-    /// What there is to take.
+    /// Returns the amount of unsent log and the numbers of waiting commits and open transactions.
     pub(crate) fn gathered(&self) -> Gathered {
         let taken = Lsn(self.wake.taken.load(SeqCst));
         let bytes = self.next_lsn().since(taken);
         Gathered { bytes, waiting: self.wake.waiting.load(SeqCst), open: self.open.load(SeqCst) }
     }
 
-    /// Takes everything that was logged; `None` when there is nothing.
+    /// Takes all unsent log, or returns `None` if there is none.
     pub(crate) fn take(&self) -> Option<Round> {
-        // Before the lock: a commit that was counted has logged its record before, so it is taken now.
+        // Reset before locking: every commit counted so far has already logged its record, so this take includes it.
         self.wake.waiting.store(0, SeqCst);
         let mut inner = self.inner.lock();
         let inner = &mut *inner;
@@ -258,7 +258,7 @@ impl Log {
 }
 
 impl Inner {
-    /// `keeps`: the changes have their LSNs. `next` only counts bytes then.
+    /// Appends a mini-transaction. If `keeps` is set, its changes already have LSNs and `next` only counts bytes.
     fn append(
         &mut self,
         geometry: Geometry,
@@ -308,7 +308,7 @@ impl Inner {
 }
 
 impl Group {
-    /// Not sealed here: that checksums the batch, which is not for under the lock.
+    /// Closes the open batch without sealing it, because sealing computes a checksum, which should not happen under the lock.
     fn close(&mut self, index: usize, epoch: VolumeEpoch) -> Filled {
         let empty = BatchBuilder::new(self.segment, epoch);
         Filled { group: index, start: self.start, builder: std::mem::replace(&mut self.builder, empty) }

@@ -1,9 +1,9 @@
-//! The log quota: the LSN allocation limit (LAL) as back-pressure. What must hold at every moment: next LSN + what is
-//! reserved <= base + LAL, where base is the VDL or, until the VDL passes it, the end of the opening's truncation range.
-//! So no LSN above is ever handed out, and the next opening knows how far a truncation must reach.
+//! Enforces the LSN allocation limit (LAL) as back-pressure. Invariant: next LSN + reserved bytes <= base + LAL, where base is the
+//! VDL or, until the VDL passes it, the end of the opening's truncation range. No higher LSN is ever allocated, so the next
+//! opening knows how far it must truncate.
 //!
-//! A reservation usually takes one compare-and-swap. When the quota is used up, reservations queue and are served in
-//! order; none overtakes.
+//! A reservation usually takes one compare-and-swap. When the quota is exhausted, reservations queue and are granted in strict
+//! FIFO order.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,9 +19,9 @@ pub(crate) struct LogQuota {
     lal: u64,
     /// Next LSN + bytes reserved.
     used: AtomicU64,
-    /// `used` never exceeds it.
+    /// The upper bound for `used`.
     limit: AtomicU64,
-    /// Length of the queue, for a look without the lock.
+    /// The queue's length, readable without the lock.
     waiting: AtomicUsize,
     queue: Mutex<Queue>,
 }
@@ -37,7 +37,7 @@ struct Waiter {
     granted: oneshot::Sender<Result<Grant, VolumeError>>,
 }
 
-/// A reservation on its way to a waiter; goes back if the waiter has gone.
+/// A reservation being delivered to a waiter. It is released if the waiter has gone.
 struct Grant {
     quota: Arc<LogQuota>,
     bytes: u64,
@@ -59,7 +59,7 @@ impl Drop for Grant {
 }
 
 impl LogQuota {
-    /// The quota of a log whose next LSN is `next` and whose base is `base`.
+    /// Creates the quota for a log with the given next LSN and base.
     pub(crate) fn new(next: Lsn, base: Lsn, lal: u64) -> Arc<LogQuota> {
         Arc::new(LogQuota {
             lal,
@@ -99,7 +99,7 @@ impl LogQuota {
             let (granted, wait) = oneshot::channel();
             queue.waiters.push_back(Waiter { bytes, granted });
             self.waiting.store(queue.waiters.len(), SeqCst);
-            // The limit may have moved before `waiting` could be seen.
+            // The limit may have advanced before `waiting` became visible.
             self.serve(&mut queue);
             wait
         };
@@ -120,7 +120,7 @@ impl LogQuota {
             if !waiter.granted.is_closed() {
                 let grant = Grant { quota: Arc::clone(self), bytes: waiter.bytes };
                 if let Err(Ok(mut unwanted)) = waiter.granted.send(Ok(grant)) {
-                    // Not by dropping it: that would ask for the lock that is held here.
+                    // Release the bytes directly, because dropping the grant would take the lock that is held here.
                     self.used.fetch_sub(std::mem::take(&mut unwanted.bytes), SeqCst);
                 }
             }
@@ -134,7 +134,7 @@ impl LogQuota {
         }
     }
 
-    /// Gives back what a reservation did not use: it became `used` bytes of log, or none.
+    /// Releases the unused part of a reservation that produced `used` bytes of log.
     pub(crate) fn return_unused(self: &Arc<Self>, reservation: &Reservation, used: u64) {
         debug_assert!(used <= reservation.bytes);
         if reservation.bytes > used {
@@ -143,18 +143,18 @@ impl LogQuota {
         }
     }
 
-    /// No record may end above.
+    /// Returns the LSN above which no record may end.
     pub(crate) fn limit(&self) -> Lsn {
         Lsn(self.limit.load(SeqCst))
     }
 
-    /// The VDL is `vdl` now.
+    /// Raises the limit for the new `vdl` and serves the waiters.
     pub(crate) fn advance(self: &Arc<Self>, vdl: Lsn) {
         self.limit.fetch_max(vdl.advance(self.lal).0, SeqCst);
         self.serve_waiters();
     }
 
-    /// Nothing is reserved any more, for ever.
+    /// Fails all current and future reservations with `error`.
     pub(crate) fn fail(&self, error: &VolumeError) {
         let mut queue = self.queue.lock();
         self.limit.store(0, SeqCst);

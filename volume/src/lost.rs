@@ -1,4 +1,4 @@
-//! Why a volume is lost to this instance, once it is: said once, heard by all that wait and by all that ask later.
+//! The reason why this instance has lost its volume. It is set once, and seen by all current and later waiters.
 
 use std::sync::OnceLock;
 
@@ -6,7 +6,7 @@ use tokio::sync::Notify;
 
 use crate::VolumeError;
 
-/// See the module. Wakes its waiters in the order in which they came.
+/// A write-once cell for the error that ended this instance's use of the volume. It wakes waiters in arrival order.
 #[derive(Debug, Default)]
 pub(crate) struct Lost {
     reason: OnceLock<VolumeError>,
@@ -14,7 +14,7 @@ pub(crate) struct Lost {
 }
 
 impl Lost {
-    /// Says why; false when that was said before.
+    /// Sets the reason. Returns false if one was already set.
     pub(crate) fn set(&self, reason: VolumeError) -> bool {
         let is_first = self.reason.set(reason).is_ok();
         self.said.notify_waiters();

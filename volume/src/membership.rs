@@ -1,15 +1,15 @@
-//! The members of one protection group, as a writer knows them while they change (P18 section 4.1). A pure core: what the
-//! metadata service says and what segments have recorded goes in, quorums come out.
+//! A writer's view of one protection group's members during changes (P18 section 4.1). This pure state machine derives the quorums
+//! from the metadata service's updates and the epochs that segments have recorded.
 //!
-//! A writer that learns of a newer membership sends the newer epoch with everything at once. Until that is recorded at a write
-//! quorum of the newer membership it counts by the quorums it had *and* the newer ones; then the newer ones alone hold.
+//! A writer that learns of a newer membership immediately uses the newer epoch in all requests. Until a write quorum of the newer
+//! membership has recorded it, both the old *and* the new quorums apply. After that only the new ones do.
 //!
-//! What must hold:
-//! - nothing is ever counted by less than the newest recorded quorum;
-//! - a newer quorum takes over only once a write quorum of it refuses writers that know only an older membership. As quorums of
-//!   neighbouring epochs meet, none of these can complete anything by the older one then;
-//! - a member keeps its index as long as it is one, so that calls under way need not be told; an index is given to another
-//!   member only when no quorum speaks of it and no task uses it.
+//! Invariants:
+//! - the quorums in use are never weaker than the newest recorded quorum;
+//! - a newer quorum takes over only once a write quorum of it rejects writers that know only an older membership. Quorums of
+//!   consecutive epochs intersect, so such writers can then complete nothing under the older one;
+//! - a member keeps its index while it is a member, so that calls in flight stay valid. An index is reused only when no quorum
+//!   refers to it and no task uses it.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -21,35 +21,35 @@ use crate::quorum::{MAX_MEMBERS, MemberSet, QuorumSet};
 #[derive(Debug, Clone)]
 struct Slot {
     node: NodeId,
-    /// It is a member now.
+    /// Whether the node is currently a member.
     present: bool,
-    /// Newest membership epoch that its segment has recorded, as told by itself.
+    /// The latest membership epoch that the segment has reported as recorded.
     recorded: MembershipEpoch,
 }
 
-/// See the module.
+/// A writer's view of one protection group's members and quorums.
 #[derive(Debug, Clone)]
 pub struct Membership {
     epoch: MembershipEpoch,
     slots: Vec<Slot>,
     replacements: Vec<Replacement>,
-    /// What is counted by.
+    /// The quorums currently in effect.
     quorums: QuorumSet,
-    /// What will be, once this is recorded at its write quorum.
+    /// The quorums that take effect once their write quorum has recorded the new epoch.
     next: Option<QuorumSet>,
 }
 
-/// What a newer membership changes for the writer.
+/// The members that joined and left in a newer membership.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Change {
-    /// Indices of new members. One may have been another member's before.
+    /// The indices of new members. An index may have belonged to another member before.
     pub joined: Vec<usize>,
     /// Indices of former members.
     pub left: Vec<usize>,
 }
 
 impl Membership {
-    /// The members that an opening begins with. The opening itself records their epoch at a write quorum.
+    /// Creates the membership that an opening starts with. The opening itself records its epoch at a write quorum.
     #[must_use]
     pub fn new(info: &PgInfo) -> Membership {
         let slot = |member: &sextant_meta::Member| Slot {
@@ -72,11 +72,11 @@ impl Membership {
         QuorumSet::of_group(info, |node| self.index_of(node).unwrap_or(MAX_MEMBERS - 1))
     }
 
-    /// Takes over a newer membership; `busy` says which indices a task still uses. `None` when it is not newer, or when there is
-    /// no free index for a new member: to be tried again.
+    /// Adopts a newer membership. `busy` reports which indices a task still uses. Returns `None` if the membership is not newer,
+    /// or if no index is free for a new member, in which case the caller should retry later.
     pub fn learn(&mut self, info: &PgInfo, busy: impl Fn(usize) -> bool) -> Option<Change> {
         if info.membership == self.epoch {
-            // No step, but a successor may be hydrated since.
+            // The epoch is unchanged, but a replacement copy may have become hydrated.
             self.replacements.clone_from(&info.replacements);
         }
         if info.membership <= self.epoch {
@@ -120,7 +120,7 @@ impl Membership {
         Some(change)
     }
 
-    /// A member's segment has durably recorded a membership epoch. True when that changes the quorums.
+    /// Notes that a member's segment has durably recorded a membership epoch. Returns whether the quorums changed.
     pub fn recorded(&mut self, member: usize, epoch: MembershipEpoch) -> bool {
         let slot = &mut self.slots[member];
         slot.recorded = slot.recorded.max(epoch);
@@ -134,54 +134,54 @@ impl Membership {
         }
     }
 
-    /// The newest membership epoch known; sent with everything.
+    /// Returns the latest known membership epoch, which is sent with every request.
     #[must_use]
     pub fn epoch(&self) -> MembershipEpoch {
         self.epoch
     }
 
-    /// What is counted by.
+    /// Returns the quorums currently in effect.
     #[must_use]
     pub fn quorums(&self) -> &QuorumSet {
         &self.quorums
     }
 
-    /// True when the newest membership is recorded at its write quorum.
+    /// Whether a write quorum has recorded the latest membership.
     #[must_use]
     pub fn is_settled(&self) -> bool {
         self.next.is_none()
     }
 
-    /// True when the member's segment has recorded the newest membership epoch.
+    /// Whether the member's segment has recorded the latest membership epoch.
     #[must_use]
     pub fn has_recorded(&self, index: usize) -> bool {
         self.slots.get(index).is_some_and(|slot| slot.recorded >= self.epoch)
     }
 
-    /// Indices of the members.
+    /// Returns the indices of the current members.
     pub fn members(&self) -> impl Iterator<Item = usize> + '_ {
         (0..self.slots.len()).filter(|index| self.slots[*index].present)
     }
 
-    /// True when the index is a member's.
+    /// Whether `index` belongs to a current member.
     #[must_use]
     pub fn is_member(&self, index: usize) -> bool {
         self.slots.get(index).is_some_and(|slot| slot.present)
     }
 
-    /// The index of the member on a node.
+    /// Returns the index of the member on `node`.
     #[must_use]
     pub fn index_of(&self, node: NodeId) -> Option<usize> {
         self.slots.iter().position(|slot| slot.present && slot.node == node)
     }
 
-    /// One above the highest index ever used.
+    /// Returns one more than the highest index ever used.
     #[must_use]
     pub fn indices(&self) -> usize {
         self.slots.len()
     }
 
-    /// Replacements under way.
+    /// Returns the replacements in progress.
     #[must_use]
     pub fn replacements(&self) -> &[Replacement] {
         &self.replacements

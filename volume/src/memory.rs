@@ -1,5 +1,5 @@
-//! A log store in one process's memory, for tests of engines. It keeps the contract of [`LogStore`], makes its pages
-//! from the encoded records by [`sextant_redo::apply()`], as a segment does, and lets a test hold the VDL back.
+//! An in-memory log store for engine tests. It implements the [`LogStore`] contract, builds pages from the encoded records with
+//! [`sextant_redo::apply()`] as a segment does, and lets a test hold back the VDL.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,14 +23,14 @@ struct Log {
     batches: Vec<Bytes>,
     pages: BTreeMap<PageId, Vec<Page>>,
     held: bool,
-    /// All versions of pages stay.
+    /// Whether all page versions are retained.
     keeps: bool,
     bytes: u64,
-    /// What a branch has not written itself is as its origin had it.
+    /// For a branch: the origin's pages, which are returned where the branch has not written.
     origin: BTreeMap<PageId, Page>,
 }
 
-/// See the module.
+/// An in-memory [`LogStore`] for tests.
 pub struct MemoryStore {
     log: Mutex<Log>,
     vdl: watch::Sender<Lsn>,
@@ -38,17 +38,17 @@ pub struct MemoryStore {
     excerpts: std::sync::atomic::AtomicU64,
     /// The epoch of a newer writer, once there is one.
     newer: Mutex<Option<VolumeEpoch>>,
-    /// All log lies above.
+    /// The LSN above which this volume's own log lies.
     begins: Lsn,
 }
 
 impl MemoryStore {
-    /// Of how many pages excerpts were asked for so far.
+    /// Returns the number of filtered pages requested so far.
     pub fn excerpts(&self) -> u64 {
         self.excerpts.load(std::sync::atomic::Ordering::Relaxed)
     }
 
-    /// An empty volume.
+    /// Creates an empty volume.
     #[must_use]
     pub fn new() -> Arc<MemoryStore> {
         Arc::new(MemoryStore::above(Lsn::ZERO))
@@ -78,7 +78,7 @@ impl MemoryStore {
         }
     }
 
-    /// A volume of its own that begins as this one is now, without what is not durable.
+    /// Creates an independent branch of this volume's current durable state.
     #[must_use]
     pub fn branch(&self) -> Arc<MemoryStore> {
         let (log, vdl) = (self.log.lock(), self.vdl());
@@ -92,7 +92,7 @@ impl MemoryStore {
         Arc::new(branch)
     }
 
-    /// While held, the VDL stands still and commits wait.
+    /// Holds or releases the VDL. While it is held, it does not advance and commits wait.
     pub fn hold_vdl(&self, held: bool) {
         let mut log = self.log.lock();
         log.held = held;
@@ -101,22 +101,22 @@ impl MemoryStore {
         }
     }
 
-    /// From now on pages can be read as of any point: for replicas.
+    /// Retains all page versions from now on, so that replicas can read as of any LSN.
     pub fn keep_versions(&self) {
         self.log.lock().keeps = true;
     }
 
-    /// From now on another engine has the volume, and this one has not been told.
+    /// Simulates another engine taking over the volume without this one being notified.
     pub fn hand_over(&self) {
         *self.newer.lock() = Some(VolumeEpoch(2));
     }
 
-    /// A copy of what is durable now: what a fresh engine finds after this one was killed. Everything above the VDL
-    /// is gone.
+    /// Returns a copy of the durable state, as a new engine would find it after this one was killed. Everything above the VDL is
+    /// lost.
     #[must_use]
     pub fn crash(&self) -> Arc<MemoryStore> {
         let copy = Arc::new(MemoryStore::above(self.begins));
-        // The VDL changes under this lock only: an append in between would replace versions that it still stands for.
+        // Read the VDL under this lock, or a concurrent append could discard the page versions that it refers to.
         let log = self.log.lock();
         let vdl = self.vdl();
         {
@@ -133,8 +133,7 @@ impl MemoryStore {
         copy
     }
 
-    /// As [`MemoryStore::crash`], had the engine been killed when the first `count` mini-transactions were durable and no
-    /// other was.
+    /// Like [`MemoryStore::crash`], but as if exactly the first `count` mini-transactions had been durable.
     #[must_use]
     pub fn crash_after(&self, count: usize) -> Arc<MemoryStore> {
         let copy = MemoryStore::new();
@@ -153,24 +152,24 @@ impl MemoryStore {
         copy
     }
 
-    /// From now on a branch has what it has written itself, and nothing else.
+    /// Discards a branch's origin pages, leaving only the pages that it has written itself.
     pub fn forget_origin(&self) {
         self.log.lock().origin.clear();
     }
 
-    /// Bytes of log appended so far.
+    /// Returns the number of log bytes appended so far.
     #[must_use]
     pub fn log_bytes(&self) -> u64 {
         self.log.lock().bytes
     }
 
-    /// Pages read so far.
+    /// Returns the number of pages read so far.
     #[must_use]
     pub fn page_reads(&self) -> u64 {
         self.reads.load(std::sync::atomic::Ordering::Relaxed)
     }
 
-    /// Every batch so far, one a mini-transaction.
+    /// Returns all batches so far, one per mini-transaction.
     #[must_use]
     pub fn batches(&self) -> Vec<Bytes> {
         self.log.lock().batches.clone()

@@ -1,4 +1,4 @@
-//! What the driver counts, on /metrics.
+//! The driver's metrics, exported on `/metrics`.
 
 use std::sync::LazyLock;
 
@@ -9,11 +9,11 @@ use prometheus::{
 };
 
 pub(crate) struct Metrics {
-    /// Bytes of log appended, as LSNs count them.
+    /// Bytes of log appended, measured in LSNs.
     pub(crate) log_bytes: IntCounter,
     /// Mini-transactions appended.
     pub(crate) mtrs: IntCounter,
-    /// Rounds sent, by why they went out when they did.
+    /// Rounds sent, by the reason for sending.
     pub(crate) rounds: IntCounterVec,
     /// Batches sealed.
     pub(crate) batches: IntCounter,
@@ -25,31 +25,31 @@ pub(crate) struct Metrics {
     pub(crate) writes: IntCounterVec,
     /// Append acknowledgements, by node.
     pub(crate) acks: IntCounterVec,
-    /// Batches put on a connection that had been sent to that node before, by node.
+    /// Batches resent, by node.
     pub(crate) resends: IntCounterVec,
-    /// Connections made after the first, by node.
+    /// Reconnections, by node.
     pub(crate) reconnects: IntCounterVec,
-    /// Next LSN - VDL.
+    /// The next LSN minus the VDL.
     pub(crate) vdl_distance: IntGauge,
     /// Epoch under which this engine writes.
     pub(crate) epoch: IntGauge,
-    /// Since the writer asked for its lease and got it.
+    /// The time since the writer sent its last successful lease request.
     pub(crate) lease_age: Gauge,
-    /// Commits that wait for their LSN.
+    /// Commits waiting for their LSN to become durable.
     pub(crate) commits_waiting: IntGauge,
-    /// How long the oldest of them has waited.
+    /// How long the oldest waiting commit has waited.
     pub(crate) oldest_commit_wait: Gauge,
-    /// Copies that take log, by protection group.
+    /// Copies that accept log, by protection group.
     pub(crate) live_copies: IntGaugeVec,
-    /// Whether enough do, by protection group.
+    /// Whether a write quorum accepts log, by protection group.
     pub(crate) writable: IntGaugeVec,
-    /// How long a commit waited for its LSN.
+    /// How long commits waited for durability.
     pub(crate) commit_wait: Histogram,
-    /// Page reads by node that was asked and result.
+    /// Page reads, by node and result.
     pub(crate) page_reads: IntCounterVec,
-    /// How long a page read took until it was answered, by node that answered.
+    /// Page read latency, by responding node.
     pub(crate) page_read_seconds: HistogramVec,
-    /// Second requests because the first was slow.
+    /// Hedged page reads, sent because the first request was slow.
     pub(crate) hedges: IntCounter,
 }
 

@@ -1,4 +1,4 @@
-//! Opening a volume for write, and closing it.
+//! Opens a volume for writing, and closes it.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -16,17 +16,17 @@ use crate::driver::{Attempt, Command, Driver, Setup};
 use crate::host::{Host, Moment, TokioHost};
 use crate::{BoxFuture, Candidacy, LogStore, Tuning, Volume, VolumeError};
 
-/// The LSN allocation limit in bytes: so much log may be on its way above the VDL. The same for every writer, because
-/// the next opening must void all that an older writer can have sent.
+/// The LSN allocation limit: the maximum number of log bytes above the VDL. It is the same for all writers, because the next
+/// opening must truncate everything that an older writer can have sent.
 pub const LAL_BYTES: u64 = 64 * 1024 * 1024;
 
-/// Pause before the metadata service is asked again.
+/// The pause before retrying a metadata request.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// An opening that has made progress within this time goes on past its deadline: beginning again would take as long.
+/// An opening that has made progress within this time continues past its deadline, because starting over would take as long.
 const PROGRESS_PATIENCE: Duration = Duration::from_secs(2);
 
-/// How to open a volume.
+/// Options for opening a volume for writing.
 #[derive(Debug, Clone)]
 pub struct OpenOptions {
     /// The metadata service.
@@ -35,31 +35,30 @@ pub struct OpenOptions {
     pub volume: String,
     /// Fail if there is no such volume, instead of creating it.
     pub must_exist: bool,
-    /// Used when the volume does not exist yet and is created.
+    /// The geometry to use if the volume must be created.
     pub geometry: Geometry,
-    /// What its segments are: six full ones when it is created and nothing is said here. One that exists must be of that
-    /// choice.
+    /// The required segment kinds, which an existing volume must match. If `None`, a new volume gets six full segments.
     pub segments: Option<Segments>,
-    /// This engine's own name: the same after a restart, another one than any other engine's.
+    /// The engine's instance name, which is stable across restarts and unique among engines.
     pub instance: String,
-    /// `host:port` of its SQL front. Not empty.
+    /// The `host:port` of the engine's SQL listener. Must not be empty.
     pub advertise: String,
-    /// `host:port` of its /metrics and /health. Not empty.
+    /// The `host:port` of the engine's `/metrics` and `/health`. Must not be empty.
     pub http: String,
-    /// How this engine stands among others that want the volume.
+    /// The engine's standing among the candidates for the volume.
     pub standing: Candidacy,
-    /// The right to write, if this engine has it already.
+    /// A grant that this engine has already obtained, if any.
     pub granted: Option<Granted>,
-    /// LSN allocation limit in bytes, at most [`LAL_BYTES`]. Less means earlier back-pressure.
+    /// The LSN allocation limit in bytes, at most [`LAL_BYTES`]. A lower value causes earlier back-pressure.
     pub lal_bytes: u64,
-    /// For a volume that takes another one's log, whose LSNs leap where that was opened: records up to here can be appended.
+    /// For a follower volume: the LSN up to which records can be appended. The source's LSNs jump at each of its openings.
     pub reach: Lsn,
-    /// How long to wait for another's lease to lapse, for storage nodes and for the metadata service.
+    /// How long to wait for another writer's lease to expire, for storage nodes and for the metadata service.
     pub deadline: Duration,
 }
 
 impl OpenOptions {
-    /// The usual options. `advertise` and `http` are still to be set.
+    /// Returns the default options. The caller must still set `advertise` and `http`.
     #[must_use]
     pub fn new(meta: MetaClient, volume: impl Into<String>, instance: impl Into<String>) -> OpenOptions {
         OpenOptions {
@@ -80,66 +79,66 @@ impl OpenOptions {
     }
 }
 
-/// The right to write a volume, which an engine was granted before it opens it.
+/// The right to write a volume, granted to an engine before it opens the volume.
 #[derive(Debug, Clone)]
 pub struct Granted {
-    /// As the metadata service told it.
+    /// The metadata service's response.
     pub grant: Grant,
-    /// When the request for it was sent, by the clock of [`TokioHost`]: the lease runs from then.
+    /// When the request was sent, by the clock of [`TokioHost`]. The lease counts from this time.
     pub asked: Moment,
 }
 
-/// What an opening found, and how long it took.
+/// The result and timing of a volume's opening.
 #[derive(Debug, Clone)]
 pub struct Opened {
     /// The new volume epoch.
     pub epoch: VolumeEpoch,
-    /// Everything at or below is there; everything above was never acknowledged.
+    /// The recovered VDL. All log at or below it is durable, and no log above it was acknowledged.
     pub vdl: Lsn,
-    /// Until the metadata service granted the epoch, which may mean waiting for another's lease to lapse.
+    /// The time until the metadata service granted the epoch, including any wait for another writer's lease to expire.
     pub granted_after: Duration,
-    /// From then until the volume could be read and written.
+    /// The time from the grant until the volume could be read and written.
     pub recovered_after: Duration,
-    /// The volume in another region whose log this one takes, if it does.
+    /// The volume in another region that this volume replicates, if any.
     pub follows: Option<Upstream>,
 }
 
-/// An open volume and what its opening found, or why there is none.
+/// The open volume and the result of its opening, or an error.
 pub type OpenResult = Result<(Arc<Volume>, Opened), VolumeError>;
 
-/// What an opening needs on any host and from any metadata service.
+/// The parameters for opening a volume, independent of the host and metadata service implementations.
 #[derive(Debug, Clone)]
 pub struct Opener {
     /// The volume's name.
     pub volume: String,
-    /// As in [`OpenOptions`].
+    /// Fail if the volume does not exist, as in [`OpenOptions`].
     pub must_exist: bool,
-    /// Used when the volume is created.
+    /// The geometry to use if the volume must be created.
     pub geometry: Geometry,
-    /// As in [`OpenOptions`].
+    /// The required segment kinds, as in [`OpenOptions`].
     pub segments: Option<Segments>,
-    /// The engine that opens it.
+    /// The engine that opens the volume.
     pub instance: Instance,
-    /// As in [`OpenOptions`].
+    /// A grant that was already obtained, as in [`OpenOptions`].
     pub granted: Option<Granted>,
     /// LSN allocation limit in bytes, at most `tuning.lal_max`.
     pub lal_bytes: u64,
-    /// As in [`OpenOptions`].
+    /// The LSN up to which a follower volume can append, as in [`OpenOptions`].
     pub reach: Lsn,
     /// How long the opening may take.
     pub deadline: Duration,
-    /// Times and sizes.
+    /// The driver's timeouts and size limits.
     pub tuning: Tuning,
 }
 
 impl Volume {
-    /// Opens a volume for write, creating it if need be: takes a new volume epoch, which locks out every older writer,
-    /// finds what is durable, and voids the rest (P18 section 2.4). Waits while another's lease runs.
+    /// Opens a volume for writing, creating it if necessary. Takes a new volume epoch, which fences all older writers, finds the
+    /// durable log, and truncates the rest (P18 section 2.4). Waits while another writer's lease is valid.
     ///
     /// # Errors
-    /// [`VolumeError::LeaseHeld`], [`VolumeError::NoQuorum`] and [`VolumeError::Meta`] when the deadline passes first;
-    /// [`VolumeError::Fenced`] when yet another writer opened the volume meanwhile; [`VolumeError::OtherSegments`] when it
-    /// exists and is not made of the segments that were asked for.
+    /// [`VolumeError::LeaseHeld`], [`VolumeError::NoQuorum`] or [`VolumeError::Meta`] if the deadline passes first;
+    /// [`VolumeError::Fenced`] if another writer opened the volume meanwhile; [`VolumeError::OtherSegments`] if the volume exists
+    /// with other segment kinds than were requested.
     pub fn open_writer(options: OpenOptions) -> BoxFuture<'static, OpenResult> {
         Box::pin(Volume::open(options))
     }
@@ -171,8 +170,8 @@ impl Volume {
         opener.open_on_thread(options.meta).await
     }
 
-    /// Waits until everything appended is durable (a few seconds at most), gives the lease back and stops. Nothing can
-    /// be read or written afterwards.
+    /// Waits a few seconds at most until all appended log is durable, releases the lease and stops the driver. Nothing can be read
+    /// or written afterwards.
     pub fn close(&self) -> BoxFuture<'_, ()> {
         Box::pin(self.finish())
     }
@@ -181,12 +180,12 @@ impl Volume {
         let last = self.shared.log.last();
         match tokio::time::timeout(Duration::from_secs(5), self.settled(last)).await {
             Ok(Ok(())) => {}
-            Ok(Err(error)) => tracing::warn!(%error, "closed without everything being durable"),
+            Ok(Err(error)) => tracing::warn!(%error, "closed the volume although some log could not be made durable"),
             Err(_) => tracing::warn!(%last, vdl = %self.vdl(), "closed before everything was durable"),
         }
         let (reply, done) = oneshot::channel();
         if self.commands.send(Command::Close { reply }).is_ok() {
-            // An error means that the driver had stopped already.
+            // An error means that the driver had already stopped.
             let _ = done.await;
         }
         self.shared.feed.end();
@@ -194,7 +193,7 @@ impl Volume {
 }
 
 impl Opener {
-    /// Runs the driver on a thread of its own. Dropping the future ends it.
+    /// Opens the volume with the driver on its own thread. Dropping the future cancels the opening.
     pub(crate) async fn open_on_thread(self, directory: impl Directory + Send + 'static) -> OpenResult {
         let (reply, opened) = oneshot::channel();
         let start = || {
@@ -211,8 +210,8 @@ impl Opener {
         opened.await.unwrap_or(Err(VolumeError::Closed))
     }
 
-    /// Opens the volume, sends it to `opened` and drives it until it is dropped, closed or lost. Ends early when the receiver
-    /// of `opened` is dropped. Its tasks end with the host.
+    /// Opens the volume, sends it to `opened`, and drives it until it is dropped, closed or lost. Returns early if the receiver of
+    /// `opened` is dropped. The driver's tasks end with the host.
     pub async fn run(
         self,
         host: Rc<dyn Host>,
@@ -234,7 +233,7 @@ impl Opener {
                 driver
             }
             Err(error) => {
-                // An error means that the caller has given up.
+                // Sending fails only if the caller has stopped waiting.
                 let _ = opened.send(Err(error));
                 return;
             }
@@ -281,7 +280,7 @@ impl Opener {
                     let ask = || {
                         asked.set(host.now());
                         let (volume, instance) = (info.id, &driver.setup.instance);
-                        // Who has the volume already gets the next epoch without attending.
+                        // The current holder gets the next epoch directly, without competing as a candidate.
                         let is_holder = driver.epoch.get() != VolumeEpoch(0);
                         if is_holder {
                             directory.acquire(volume, instance)
@@ -293,7 +292,7 @@ impl Opener {
                     Granted { grant, asked: asked.get() }
                 }
             };
-            // After a rewind. The caller tries again, with the volume that has the name now.
+            // A rewind has moved the name to another volume. The caller retries with that volume.
             if grant.volume.name != driver.setup.name {
                 return Err(VolumeError::Meta("the volume's name has gone to another volume".to_owned()));
             }
@@ -315,7 +314,7 @@ impl Opener {
     }
 }
 
-/// Asks the metadata service until it agrees or the deadline passes.
+/// Retries a metadata request until it succeeds, fails permanently, or the deadline passes.
 async fn retry<'a, T>(
     host: &dyn Host,
     deadline: Moment,
@@ -332,14 +331,14 @@ async fn retry<'a, T>(
             return Err(from_meta(&error, VolumeEpoch(0)));
         }
         let pause = match &error {
-            // The metadata service had the question wait already, for longer than this would.
+            // The metadata service has already held the request for longer than this pause would be.
             MetaError::LeaseHeld { .. } if host.now() - asked > PAUSE * 5 => Duration::ZERO,
             MetaError::LeaseHeld { remaining_ms, .. } => {
                 Duration::from_millis(*remaining_ms).clamp(PAUSE, PAUSE * 5)
             }
             _ => PAUSE * 2,
         };
-        tracing::debug!(%error, "asking the metadata service again");
+        tracing::debug!(%error, "retrying a metadata request");
         host.sleep(pause.min(left)).await;
     }
 }

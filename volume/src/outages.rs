@@ -1,4 +1,5 @@
-//! Since when copies take no log, and what that means for writes: for /health and for the writer's log. A pure core.
+//! Tracks how long copies have been unavailable and the effect on writes, for `/health` and the writer's log. This is a pure state
+//! machine.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -10,15 +11,15 @@ use sextant_redo::{NodeId, PgId};
 use crate::host::Moment;
 use crate::status::{GroupStatus, MemberStatus, NodeStatus};
 
-/// Shorter outages are not logged: a connection that broke is made again.
+/// Shorter outages are not logged, because broken connections are usually re-established quickly.
 const LOGGED_AFTER: Duration = Duration::from_secs(1);
 
-/// What lasts, by who it is.
+/// The current outages of copies, nodes and protection groups.
 #[derive(Debug, Default)]
 pub(crate) struct Outages {
-    /// Copies that take no log.
+    /// The copies that are not accepting log, and since when.
     copies: BTreeMap<(PgId, NodeId), Moment>,
-    /// Storage nodes with such copies.
+    /// The storage nodes that have an unavailable copy.
     nodes: BTreeMap<NodeId, Outage>,
     /// Protection groups without a write quorum.
     groups: BTreeMap<PgId, Outage>,
@@ -30,20 +31,20 @@ struct Outage {
     logged: bool,
 }
 
-/// A line for the log.
+/// A log message about an outage, with its severity.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Line {
-    /// Commits wait.
+    /// A group has no write quorum, so commits wait.
     Error(String),
-    /// A copy is missing, and writes go on.
+    /// A node's copies are unavailable.
     Warning(String),
-    /// It is over.
+    /// An outage has ended.
     Info(String),
 }
 
 impl Outages {
-    /// Completes the status with what lasts since when, and returns what has begun or ended. Groups whose copies all take log, and did at
-    /// the last call, may be left out.
+    /// Adds outage durations to `groups`, and returns messages for the outages that have begun or ended. A group may be omitted if
+    /// all its copies are live and were live at the last call.
     pub(crate) fn note(
         &mut self,
         groups: &mut [GroupStatus],
@@ -131,7 +132,7 @@ fn reason(node: &NodeStatus) -> String {
     node.last_error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default()
 }
 
-/// Why the group cannot be written, for how long, and what it means.
+/// Describes why the group is not writable, for how long, and the consequences.
 fn describe(group: &GroupStatus, nodes: &[NodeStatus], lasts: Duration) -> String {
     let missing = group.members.iter().filter(|member| !member.live);
     let missing: Vec<String> = missing
@@ -161,7 +162,7 @@ mod tests {
 
     use super::*;
 
-    /// One group whose first `live` copies take log.
+    /// Returns a group whose first `live` copies accept log.
     fn group(live: u64) -> GroupStatus {
         let member = |node| MemberStatus {
             node: NodeId(node),

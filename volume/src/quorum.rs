@@ -1,28 +1,28 @@
-//! Quorums as boolean expressions over member sets (P18 sections 4.1 and 4.2). A group writes to 4 of 6 and reads from 3
-//! of 6. Where three of the six are full and three are tails (log alone), the three full ones are enough to write as well, and
-//! a read needs a full one among its three. While members are being replaced all of that holds in *every* choice between old
-//! and new: a conjunction.
+//! Quorums as boolean expressions over member sets (P18 sections 4.1 and 4.2). A group writes to 4 of 6 copies and reads from 3 of 6.
+//! If three copies are full and three are tails (log only), the three full ones also form a write quorum, and a read quorum
+//! must include a full one. While members are being replaced, these rules must hold for *every* choice between old and new
+//! members.
 //!
-//! P18 lets a read during a change take 3 of 6 of *either* choice. That does not meet the writes of the epoch before:
-//! with F being replaced by G, {A, B, G} is such a read, and {C, D, E, F} wrote. So reads too need every choice here.
-//! Nothing is lost by it: any three of the members that are not being replaced satisfy all of them.
+//! P18 lets a read during a change use 3 of 6 of *either* choice, but that does not intersect the previous epoch's writes: with F
+//! being replaced by G, {A, B, G} would miss a write to {C, D, E, F}. Reads therefore also need every choice here. This costs
+//! nothing, because any three members that are not being replaced satisfy all choices.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
 use sextant_meta::PgInfo;
 use sextant_redo::{Lsn, NodeId, SegmentKind};
 
-/// Copies of a group (P17 2.1: V = 6).
+/// The number of copies in a group (P17 2.1: V = 6).
 pub const COPIES: usize = 6;
-/// Copies that make a write durable (P17 2.1: Vw = 4).
+/// The number of copies that make a write durable (P17 2.1: Vw = 4).
 pub const WRITE: usize = 4;
-/// Copies that know all that is durable (P17 2.1: Vr = 3).
+/// The number of copies that together have all durable log (P17 2.1: Vr = 3).
 pub const READ: usize = 3;
 
-/// Full copies that make a write durable by themselves, where there are tails (P18 4.2).
+/// The number of full copies that alone make a write durable in a group with tails (P18 4.2).
 pub const FULL: usize = 3;
 
-/// Most members that a group may have while its membership changes.
+/// The maximum number of members of a group during membership changes.
 pub const MAX_MEMBERS: usize = 32;
 
 /// A set of members of one protection group, by their index in its member list.
@@ -30,45 +30,45 @@ pub const MAX_MEMBERS: usize = 32;
 pub struct MemberSet(u32);
 
 impl MemberSet {
-    /// No member.
+    /// The empty set.
     pub const EMPTY: MemberSet = MemberSet(0);
 
-    /// Members 0 to `n` - 1.
+    /// Returns the set of members 0 to `n` - 1.
     #[must_use]
     pub fn first(n: usize) -> MemberSet {
         MemberSet((1u64 << n.min(MAX_MEMBERS)).wrapping_sub(1) as u32)
     }
 
-    /// Adds one.
+    /// Adds `member` to the set.
     pub fn insert(&mut self, member: usize) {
         self.0 |= 1 << member;
     }
 
-    /// True when `member` is in it.
+    /// Whether the set contains `member`.
     #[must_use]
     pub fn contains(self, member: usize) -> bool {
         member < MAX_MEMBERS && self.0 & 1 << member != 0
     }
 
-    /// How many.
+    /// Returns the number of members.
     #[must_use]
     pub fn len(self) -> usize {
         self.0.count_ones() as usize
     }
 
-    /// True when there is no member in it.
+    /// Whether the set is empty.
     #[must_use]
     pub fn is_empty(self) -> bool {
         self.0 == 0
     }
 
-    /// Those in both.
+    /// Returns the intersection of the two sets.
     #[must_use]
     pub fn and(self, other: MemberSet) -> MemberSet {
         MemberSet(self.0 & other.0)
     }
 
-    /// The members in rising order.
+    /// Iterates over the members in ascending order.
     pub fn iter(self) -> impl Iterator<Item = usize> + use<> {
         (0..MAX_MEMBERS).filter(move |m| self.contains(*m))
     }
@@ -82,24 +82,24 @@ impl FromIterator<usize> for MemberSet {
     }
 }
 
-/// When enough members agree.
+/// A condition on which sets of members are sufficient.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Quorum {
-    /// So many of these.
+    /// At least `needed` of the members in `of`.
     AtLeast {
-        /// How many.
+        /// The number of members required.
         needed: usize,
-        /// Of these members.
+        /// The eligible members.
         of: MemberSet,
     },
-    /// Every one of these quorums.
+    /// All of these quorums must be met.
     All(Vec<Quorum>),
-    /// Any one of these quorums.
+    /// At least one of these quorums must be met.
     Any(Vec<Quorum>),
 }
 
 impl Quorum {
-    /// True when the members in `by` are enough.
+    /// Whether the members in `by` satisfy the quorum.
     #[must_use]
     pub fn met(&self, by: MemberSet) -> bool {
         match self {
@@ -109,7 +109,7 @@ impl Quorum {
         }
     }
 
-    /// The highest LSN at or above which a quorum of the members stands, given where each stands.
+    /// Returns the highest LSN that a quorum has reached, given each member's SCL.
     #[must_use]
     pub fn point(&self, scls: &[Lsn]) -> Lsn {
         match self {
@@ -130,7 +130,7 @@ impl Quorum {
         }
     }
 
-    /// All members that it speaks of.
+    /// Returns all members that the quorum refers to.
     #[must_use]
     pub fn members(&self) -> MemberSet {
         match self {
@@ -141,7 +141,7 @@ impl Quorum {
         }
     }
 
-    /// Members that are needed at the least.
+    /// Returns a lower bound on the number of members that the quorum needs.
     #[must_use]
     pub fn size(&self) -> usize {
         match self {
@@ -152,23 +152,24 @@ impl Quorum {
     }
 }
 
-/// The two quorums of one protection group. Every read quorum meets every write quorum, and two write quorums meet.
+/// The write and read quorums of one protection group. Every write quorum intersects every read quorum and every other write
+/// quorum.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QuorumSet {
-    /// Their acknowledgement makes a record durable.
+    /// The members whose acknowledgements make a record durable.
     pub write: Quorum,
-    /// Their answers are enough to know what is durable.
+    /// The members whose responses suffice to determine the durable log.
     pub read: Quorum,
 }
 
 impl QuorumSet {
-    /// Write 4/6, read 3/6 (P17 section 2.1).
+    /// Returns the standard quorums: write 4/6, read 3/6 (P17 section 2.1).
     #[must_use]
     pub fn four_of_six() -> QuorumSet {
         QuorumSet::of_seats(&(0..COPIES).map(Seat::held_by).collect::<Vec<_>>())
     }
 
-    /// The quorums of a group as the metadata service tells it; `index` says which member a node is.
+    /// Returns the quorums for a group as the metadata service describes it. `index` maps a node to its member index.
     #[must_use]
     pub fn of_group(info: &PgInfo, index: impl Fn(NodeId) -> usize) -> QuorumSet {
         let successor = |old: NodeId| info.replacements.iter().find(|r| r.old == old).map(|r| index(r.new));
@@ -179,8 +180,8 @@ impl QuorumSet {
         QuorumSet::of_seats(&holders.map(seat).collect::<Vec<_>>())
     }
 
-    /// Write 4/6 and read 3/6 of every choice between holders and successors; with tails among them write also 3/3 of the
-    /// full ones, and read not without one of these.
+    /// Returns write 4/6 and read 3/6 for every choice between current members and their replacements. With tails, the three full
+    /// copies also form a write quorum, and a read must include one of them.
     #[must_use]
     pub fn of_seats(seats: &[Seat]) -> QuorumSet {
         let mut choices = vec![Choice::default()];
@@ -192,13 +193,13 @@ impl QuorumSet {
         QuorumSet { write: every(Choice::write), read: every(Choice::read) }
     }
 
-    /// All members that they speak of.
+    /// Returns all members that the two quorums refer to.
     #[must_use]
     pub fn members(&self) -> MemberSet {
         [&self.write, &self.read].into_iter().flat_map(|q| q.members().iter()).collect()
     }
 
-    /// What satisfies both.
+    /// Returns the quorums that require both `self` and `other`.
     #[must_use]
     pub fn and(&self, other: &QuorumSet) -> QuorumSet {
         let both = |a: &Quorum, b: &Quorum| if a == b { a.clone() } else { all(vec![a.clone(), b.clone()]) };
@@ -213,7 +214,7 @@ fn all(mut parts: Vec<Quorum>) -> Quorum {
     }
 }
 
-/// One member of each seat.
+/// A member set that takes either the holder or the replacement of each seat.
 #[derive(Debug, Clone, Copy, Default)]
 struct Choice {
     members: MemberSet,
@@ -236,7 +237,7 @@ impl Choice {
     fn write(&self) -> Quorum {
         let four = Quorum::AtLeast { needed: WRITE, of: self.members };
         match self.has_tails() {
-            // Never fewer than the three that P18 has: two full ones and a read that knows the third would not meet.
+            // Require at least three, as in P18: two full copies would not intersect a read that includes only the third.
             true => {
                 Quorum::Any(vec![four, Quorum::AtLeast { needed: self.full.len().max(FULL), of: self.full }])
             }
@@ -253,25 +254,25 @@ impl Choice {
     }
 }
 
-/// One of the six places of a group: the member that holds it and, while it is being replaced, its successor.
+/// One of a group's six positions: the member that holds it and, during a replacement, its successor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Seat {
-    /// Index of the member.
+    /// The index of the current member.
     pub holder: usize,
-    /// Index of its successor.
+    /// The index of the replacement member, if any.
     pub successor: Option<usize>,
-    /// What both of them keep: a successor is of its predecessor's kind.
+    /// The segment kind, which is the same for the holder and its successor.
     pub kind: SegmentKind,
 }
 
 impl Seat {
-    /// A full segment that is not being replaced.
+    /// Returns a seat with a full segment that is not being replaced.
     #[must_use]
     pub fn held_by(holder: usize) -> Seat {
         Seat { holder, successor: None, kind: SegmentKind::Full }
     }
 
-    /// The same seat in other hands.
+    /// Returns this seat with `holder` as its member and no replacement in progress.
     #[must_use]
     pub fn taken_by(self, holder: usize) -> Seat {
         Seat { holder, successor: None, ..self }

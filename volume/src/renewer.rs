@@ -1,8 +1,9 @@
-//! Renews the writer's lease, on a thread and a connection of its own, so that a busy driver does not lose it.
+//! Renews the writer's lease on a dedicated thread and connection, so that a busy driver does not lose it.
 //!
-//! The lease fences nothing: while the metadata service is away the writer goes on, because storage still accepts its epoch.
+//! The lease does not fence: while the metadata service is unavailable the writer continues, because storage still accepts its
+//! epoch.
 //!
-//! What must hold: a driver that hangs loses its lease. The renewals stop when the driver has not run for [`DRIVER_HUNG`].
+//! Invariant: a hung driver loses its lease. Renewals stop when the driver has not run for [`DRIVER_HUNG`].
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,21 +18,21 @@ use crate::hand_over::HandOver;
 use crate::host::{Host, Moment, TokioHost};
 use crate::lease::Lease;
 
-/// Renewals in the length of a lease, so that some may come late.
+/// The number of renewals per lease period, so that some may be late.
 const RENEWALS: u32 = 3;
-/// Pause after a renewal that failed, as a part of the lease.
+/// The lease length is divided by this to get the pause after a failed renewal.
 const PAUSE: u32 = 10;
-/// Shortest pause.
+/// The minimum pause between renewals.
 const PAUSE_MIN: Duration = Duration::from_millis(10);
-/// A driver that has not run for this long is not merely slow.
+/// A driver that has not run for this long is considered hung.
 const DRIVER_HUNG: Duration = Duration::from_secs(10);
 
-/// What the driver tells the renewer.
+/// The driver's heartbeat to the renewer.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Pulse {
-    /// The epoch that was granted last.
+    /// The most recently granted epoch.
     pub(crate) epoch: VolumeEpoch,
-    /// The driver is asking for the next epoch itself, so the end of this one is no loss.
+    /// Whether the driver is requesting the next epoch itself, in which case being fenced is not a loss.
     pub(crate) reopens: bool,
     /// When the driver last ran.
     pub(crate) at: Moment,
@@ -43,7 +44,7 @@ impl Pulse {
     }
 }
 
-/// See the module.
+/// The task that renews a writer's lease.
 #[derive(Clone)]
 pub(crate) struct Renewer {
     pub(crate) volume: VolumeId,
@@ -51,12 +52,13 @@ pub(crate) struct Renewer {
     pub(crate) lease: Arc<Lease>,
     pub(crate) hand_over: Arc<HandOver>,
     pub(crate) driver: watch::Receiver<Pulse>,
-    /// When the grant was asked for, and the length of its lease.
+    /// When the grant was requested, and the length of its lease.
     pub(crate) granted: (Moment, Duration),
 }
 
 impl Renewer {
-    /// Renews the lease until its epoch is over or the volume is dropped, and says which. Dropping the future ends the renewals.
+    /// Renews the lease until the writer is fenced or the volume is dropped, and returns that error. Dropping the future stops the
+    /// renewals.
     pub(crate) async fn run(self, host: &dyn Host, directory: &dyn Directory) -> VolumeError {
         if let Some(apart) = directory.for_lease_thread() {
             match self.clone().spawn(apart) {
@@ -66,7 +68,7 @@ impl Renewer {
                     }
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "the lease has no thread of its own; the driver renews it")
+                    tracing::warn!(%error, "cannot start the lease renewal thread; the driver's thread renews the lease instead")
                 }
             }
         }
@@ -109,10 +111,10 @@ impl Renewer {
                     next = asked + length / RENEWALS;
                     renewal.successor.into_iter().for_each(|successor| self.hand_over.wish(successor));
                     if std::mem::take(&mut is_failing) {
-                        tracing::info!("the lease is renewed again");
+                        tracing::info!("lease renewal is working again");
                     }
                 }
-                // An opening that began again has a newer epoch itself.
+                // This writer has restarted its opening and holds the newer epoch itself.
                 Err(MetaError::Fenced { .. }) if self.driver.borrow().has_left(epoch) => {
                     next = host.now() + length / PAUSE
                 }
@@ -141,7 +143,7 @@ mod tests {
     use crate::Candidacy;
     use crate::host::timeout;
 
-    /// Whether a renewal is sent while the driver's thread is blocked, if the driver last ran `idle` ago.
+    /// Whether a renewal is sent while the driver's thread is blocked, given that the driver last ran `idle` ago.
     async fn renews_while_blocked(idle: Duration) -> bool {
         let member = TcpListener::bind("127.0.0.1:0").expect("a port");
         let client = MetaClient::new(vec![member.local_addr().expect("bound")]);

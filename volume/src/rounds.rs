@@ -1,27 +1,28 @@
-//! Which batches the last rounds of log had: what to look for in the logs of storage nodes when a commit took long.
+//! Remembers the batches of recent log rounds, so that a slow commit can be found in the storage nodes' logs.
 
 use std::collections::VecDeque;
 
 use parking_lot::Mutex;
 use sextant_redo::{BatchName, Lsn};
 
-/// Batches that are remembered: a second's worth on a busy engine. Whoever asks has just been answered.
+/// The number of batches remembered: about a second's worth on a busy engine. That suffices, because lookups directly follow the
+/// commit.
 const KEPT: usize = 4096;
 
-/// See the module.
+/// The batch names of the most recent rounds.
 #[derive(Default)]
 pub(crate) struct Rounds(Mutex<Kept>);
 
 #[derive(Default)]
 struct Kept {
-    /// Each with the last record of its round, in that order.
+    /// Each batch with the last LSN of its round, in LSN order.
     batches: VecDeque<(Lsn, BatchName)>,
-    /// Rounds up to this record are forgotten, some perhaps in part.
+    /// Rounds up to this LSN are forgotten, at least in part.
     forgotten: Lsn,
 }
 
 impl Rounds {
-    /// A round is sent that ends with `last`.
+    /// Records the batches of a round that ends at `last`.
     pub(crate) fn sent(&self, last: Lsn, batches: impl Iterator<Item = BatchName>) {
         let mut kept = self.0.lock();
         for batch in batches {
@@ -34,7 +35,7 @@ impl Rounds {
         }
     }
 
-    /// The batches of the round that had the record `lsn`; `None` when there is none, or it is too long ago.
+    /// Returns the batch names of the round that contained `lsn`, or `None` if there is no such round or it is forgotten.
     pub(crate) fn with(&self, lsn: Lsn) -> Option<String> {
         let kept = self.0.lock();
         if lsn <= kept.forgotten {

@@ -1,4 +1,4 @@
-//! Where an open volume stands, for /health and `sextant status`.
+//! The status of an open volume, for `/health` and `sextant status`.
 
 use std::net::SocketAddr;
 
@@ -6,12 +6,10 @@ use serde::Serialize;
 use sextant_meta::Replacement;
 use sextant_redo::{AzId, Lsn, MembershipEpoch, NodeId, PgId, VolumeEpoch, VolumeId};
 
-/// An open volume.
+/// The status of an open volume.
 #[derive(Debug, Clone, Serialize)]
 pub struct VolumeStatus {
-    /// Its id.
     pub volume: VolumeId,
-    /// Its name.
     pub name: String,
     /// This writer's epoch.
     pub epoch: VolumeEpoch,
@@ -19,69 +17,67 @@ pub struct VolumeStatus {
     pub vdl: Lsn,
     /// Volume complete LSN.
     pub vcl: Lsn,
-    /// The next LSN to be handed out.
+    /// The next LSN to be allocated.
     pub next_lsn: Lsn,
-    /// Why the volume is lost to this instance, if it is.
+    /// The reason why this instance has lost the volume, if it has.
     pub lost: Option<String>,
-    /// Why commits wait, if they do: the first of its groups' problems.
+    /// The reason why commits are blocked, if they are: the problem of the first affected group.
     pub problem: Option<String>,
-    /// Its protection groups. A moment old.
+    /// The protection groups, as of the driver's last tick.
     pub groups: Vec<GroupStatus>,
-    /// Storage nodes that hold segments of it. A moment old.
+    /// The storage nodes that hold the volume's segments, as of the driver's last tick.
     pub nodes: Vec<NodeStatus>,
 }
 
-/// A protection group.
+/// The status of a protection group.
 #[derive(Debug, Clone, Serialize)]
 pub struct GroupStatus {
-    /// Which.
     pub pg: PgId,
     /// Protection group complete LSN.
     pub pgcl: Lsn,
     /// Membership epoch.
     pub membership: MembershipEpoch,
-    /// True when that epoch is recorded at a write quorum; until then writes need the older quorum too.
+    /// Whether a write quorum has recorded the membership epoch. Until then, writes also need the older quorum.
     pub settled: bool,
     /// Members that are being replaced.
     pub replacements: Vec<Replacement>,
-    /// True when enough members are live to write.
+    /// Whether enough members are live for a write quorum.
     pub writable: bool,
-    /// Why it cannot be written, since when, and what that means.
+    /// If the group is not writable: the cause, the duration and the consequences.
     pub problem: Option<String>,
-    /// Batches kept for members that do not have them yet.
+    /// The number of batches retained for members that do not have them yet.
     pub retained_batches: usize,
-    /// Its six segments, and those of successors.
+    /// The group's six segments and any replacement segments.
     pub members: Vec<MemberStatus>,
 }
 
-/// A segment.
+/// The status of a segment.
 #[derive(Debug, Clone, Serialize)]
 pub struct MemberStatus {
-    /// On which node.
+    /// The node that hosts the segment.
     pub node: NodeId,
-    /// Segment complete LSN as last heard.
+    /// The last reported segment complete LSN.
     pub scl: Lsn,
-    /// True when new log is sent to it as it is made; false while it is away or being brought up to date.
+    /// Whether new log is sent to the segment. False while it is unavailable or catching up.
     pub live: bool,
-    /// True while it is brought up to date.
+    /// Whether the segment is being brought up to date.
     pub catching_up: bool,
-    /// For how long it is not live, in seconds.
+    /// How long the segment has not been live, in seconds.
     pub away_s: Option<u64>,
 }
 
-/// A storage node.
+/// The status of a storage node.
 #[derive(Debug, Clone, Serialize)]
 pub struct NodeStatus {
-    /// Which.
     pub node: NodeId,
-    /// In which availability zone.
+    /// The node's availability zone.
     pub az: AzId,
-    /// Where it answers.
+    /// The node's network address.
     pub addr: SocketAddr,
-    /// True when there is a connection.
+    /// Whether the driver is connected to the node.
     pub connected: bool,
-    /// Usual time of a page read in microseconds; 0 before the first.
+    /// The average page read latency in microseconds, or 0 before the first read.
     pub read_latency_us: u64,
-    /// What went wrong there last: how a connection ended, or why log was refused.
+    /// The node's last error: why a connection ended or why log was rejected.
     pub last_error: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! The contract between a paged engine and its storage.
+//! The contract between a page-based engine and its storage.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -9,21 +9,21 @@ use sextant_redo::{Lsn, Mtr, Page, PageId};
 
 use crate::{Excerpts, Feed, PageImage, VolumeError, images};
 
-/// The right to append so many bytes of log without exceeding the LSN allocation limit (LAL). Taken before any page is
-/// latched, so that an append never waits; given to [`LogStore::append`], or back to [`LogStore::release`].
+/// The right to append a number of log bytes without exceeding the LSN allocation limit (LAL). It is taken before any page is
+/// latched, so that an append never waits. Pass it to [`LogStore::append`] or [`LogStore::release`].
 #[derive(Debug)]
 #[must_use = "an unused reservation goes back with `release`, or log space leaks"]
 pub struct Reservation {
-    /// Bytes of log.
+    /// The number of log bytes reserved.
     pub bytes: u64,
 }
 
-/// Says that a transaction is open, until it is dropped: when the transaction ends, or begins to wait to be durable.
+/// A guard that counts a transaction as open. Drop it when the transaction ends or starts waiting for durability.
 #[derive(Debug, Default)]
 pub struct OpenTransaction(Option<Arc<AtomicUsize>>);
 
 impl OpenTransaction {
-    /// One more of those that `open` counts.
+    /// Increments `open` until the returned guard is dropped.
     pub(crate) fn count(open: &Arc<AtomicUsize>) -> OpenTransaction {
         open.fetch_add(1, Relaxed);
         OpenTransaction(Some(Arc::clone(open)))
@@ -38,129 +38,131 @@ impl Drop for OpenTransaction {
     }
 }
 
-/// A volume as a paged engine sees it: a log to append to, and pages that storage makes from that log.
+/// A volume as a page-based engine sees it: a log to append to, and pages that storage builds from that log.
 pub trait LogStore: Send + Sync + 'static {
-    /// Volume durable LSN: every mini-transaction at or below it is durable for ever. Never regresses.
+    /// Returns the volume durable LSN. Every mini-transaction at or below it is permanently durable, and it never decreases.
     fn vdl(&self) -> Lsn;
 
-    /// LSN of the newest record, durable or not.
+    /// Returns the LSN of the newest record, whether durable or not.
     fn last(&self) -> Lsn;
 
-    /// A page of at most this LSN may leave the cache: storage has all of its changes.
+    /// Returns the highest page LSN at which a page may be evicted, because storage has all of its changes.
     fn storable(&self) -> Lsn {
         self.vdl()
     }
 
-    /// The second that it is (Unix time), if it is to be written down in the volume; 0 where no clock is known, or not every
-    /// process that would read it.
+    /// Returns the current Unix time in seconds, to be recorded in the volume. Returns 0 if there is no clock, or if not every
+    /// process that would read the timestamp supports it.
     fn second(&self) -> u32 {
         0
     }
 
-    /// Pages up to this LSN are another volume's, from which this one began: storage has none of their log. Who changes such a page logs
-    /// all of it. Zero for a volume that began empty.
+    /// Returns the branch point, or zero for a volume that started empty. Pages with an LSN up to it come from the origin and have
+    /// no log in storage, so the first change to such a page must log the whole page.
     fn begins(&self) -> Lsn {
         Lsn::ZERO
     }
 
-    /// Whether this instance is to log all such pages, so that the volume needs its origin no more.
+    /// Whether this instance should log all pages inherited from the origin, so that the volume no longer needs it.
     fn copies_origin(&self) -> bool {
         false
     }
 
-    /// Says that they are all logged.
+    /// Releases the origin. Call it once all inherited pages are logged.
     fn forget_origin(&self) -> BoxFuture<'_, Result<(), VolumeError>> {
         Box::pin(std::future::ready(Ok(())))
     }
 
-    /// Where another engine's log is applied to cached pages: every one of them has it up to here. No cached page may be
-    /// newer when it becomes resident.
+    /// On a replica, returns the LSN up to which the writer's log is applied to all cached pages. A page must not be newer than
+    /// this when it enters the cache.
     fn replayed(&self) -> Lsn {
         Lsn::MAX
     }
 
-    /// A commit with this LSN changes the catalog: replicas read that before they show the commit. To be said before the VDL can
-    /// reach it.
+    /// Records that the commit at this LSN changes the catalog, so that replicas reload it before they make the commit visible.
+    /// Must be called before the VDL can reach that LSN.
     fn catalog_changes_at(&self, _: Lsn) {}
 
-    /// What replicas follow; `None` where there can be none.
+    /// Returns the log stream for replicas, or `None` if this store cannot have replicas.
     fn feed(&self) -> Option<Arc<Feed>> {
         None
     }
 
-    /// Takes log space if there is some at once.
+    /// Reserves log space if it is available immediately.
     fn try_reserve(&self, bytes: u64) -> Option<Reservation>;
 
-    /// Takes log space, waiting while VDL + LAL is used up.
+    /// Reserves log space, waiting while the space up to VDL + LAL is exhausted.
     fn reserve(&self, bytes: u64) -> BoxFuture<'_, Result<Reservation, VolumeError>>;
 
-    /// Gives back a reservation that was not needed.
+    /// Releases an unused reservation.
     fn release(&self, reservation: Reservation);
 
-    /// Allocates LSNs for the changes of `mtr` (stored in each [`sextant_redo::PageChange`]), links them into the
-    /// volume, group and page chains, and queues the records for sending. Returns the LSN of the last record, the MTR's
-    /// consistency point. Never waits. `on_lsn` runs with that LSN before any other append gets one and before the VDL
-    /// can reach it: a thread that sees that VDL sees what it publishes.
+    /// Allocates LSNs for the changes of `mtr` (stored in each [`sextant_redo::PageChange`]), links them into the volume, group
+    /// and page chains, and queues the records for sending. Returns the LSN of the last record, which is the MTR's consistency
+    /// point. Never waits. `on_lsn` runs with that LSN before any other append gets an LSN and before the VDL can reach it, so a
+    /// thread that sees that VDL also sees whatever `on_lsn` published.
     ///
-    /// The caller holds the exclusive latch of every page of the MTR and stamps the pages with the LSNs before it lets
-    /// go, so a page's records are appended in the order of its page chain.
+    /// The caller must hold the exclusive latch on every page of the MTR and stamp the pages with their LSNs before releasing the
+    /// latches, so that a page's records are appended in page chain order.
     fn append(&self, reservation: Reservation, mtr: &mut Mtr, on_lsn: &mut dyn FnMut(Lsn)) -> Lsn;
 
-    /// Tells of a transaction that may commit. While some are open, one that waits in [`LogStore::durable`] may be kept a
-    /// moment for their company. Counts nothing where that plays no role.
+    /// Registers an open transaction that may commit. While transactions are open, group commit may briefly delay a commit in
+    /// [`LogStore::durable`] to wait for them. Stores without group commit count nothing.
     fn open_transaction(&self) -> OpenTransaction {
         OpenTransaction::default()
     }
 
-    /// True while no other instance can have been granted the volume: the newest state that is read here is the volume's newest.
-    /// Costs a look at a clock. A statement that finds it false waits for [`LogStore::confirm_epoch`] before it takes its snapshot,
-    /// or it might not see what a newer writer has acknowledged. Always true where there is one instance only.
+    /// Whether no other instance can have been granted the volume, so that reads here see its latest state. This costs one clock
+    /// read. If it is false, a statement must wait for [`LogStore::confirm_epoch`] before taking its snapshot, or it might miss a
+    /// newer writer's commits. It is always true for single-instance stores.
     fn holds_lease(&self) -> bool {
         true
     }
 
-    /// Resolves when storage has confirmed, after the call, that no newer writer had acknowledged anything by then. Costs a round
-    /// trip to a read quorum; calls that wait at once share it. Needs no metadata service.
+    /// Resolves when storage has confirmed that no newer writer had acknowledged anything at the time of the call. This costs a
+    /// round trip to a read quorum, which concurrent calls share, and does not need the metadata service.
     fn confirm_epoch(&self) -> BoxFuture<'_, Result<(), VolumeError>> {
         Box::pin(std::future::ready(Ok(())))
     }
 
-    /// Resolves when `lsn` <= VDL, or fails when it never will be (fenced, volume lost).
+    /// Resolves when `lsn` <= VDL, or fails once that can never happen because the writer is fenced or the volume is lost.
     fn durable(&self, lsn: Lsn) -> BoxFuture<'_, Result<(), VolumeError>>;
 
-    /// What the log with the record `lsn` is called in the logs of storage nodes, for a little while after it was durable.
+    /// Returns the names under which storage nodes log the batches of the round that contains `lsn`. They are available only
+    /// briefly after it became durable.
     fn batches_with(&self, _lsn: Lsn) -> Option<String> {
         None
     }
 
-    /// The newest image of `page` at or below the current VDL; the zero page if it was never written. Only for pages
-    /// that are not cached: a dirty page may leave the cache only once its page LSN <= VDL.
+    /// Reads the newest image of `page` at or below the current VDL, or the zero page if it was never written. Use it only for
+    /// uncached pages: a dirty page may be evicted only once its page LSN <= VDL.
     fn read_page(&self, page: PageId) -> BoxFuture<'_, Result<Page, VolumeError>>;
 
-    /// Reads several pages as [`LogStore::read_page`] reads one, by as few requests as that takes. In the order asked for; `None` says no more
-    /// of a page than that it is to be read by itself.
+    /// Reads several pages like [`LogStore::read_page`], in as few requests as possible. The results are in request order, and
+    /// `None` only means that the page must be read individually.
     fn read_pages(&self, pages: &[PageId]) -> BoxFuture<'_, Vec<Option<PageImage>>> {
         Box::pin(std::future::ready(vec![None; pages.len()]))
     }
 
-    /// The same for excerpts of leaves, which storage is asked for before the call returns.
+    /// Like `read_pages`, but storage returns only the selected rows and columns of the leaf pages. The requests are sent before
+    /// the call returns.
     fn read_excerpts(&self, pages: &[PageId], _: &Arc<Selection>) -> Excerpts {
         images::no_excerpts(pages)
     }
 
-    /// Makes sure that every page up to and including `last` has a protection group, adding groups as needed.
+    /// Ensures that every page up to and including `last` has a protection group, adding groups as needed.
     fn ensure_pages(&self, last: PageId) -> BoxFuture<'_, Result<(), VolumeError>>;
 
-    /// Says the lowest LSN that this instance may still read (for the PGMRPL).
+    /// Sets the lowest LSN that this instance may still read, which determines the PGMRPL.
     fn set_read_floor(&self, lsn: Lsn);
 
-    /// Resolves when this instance is to hand the volume over to another one: it ends its transactions, and closes the volume.
-    /// Never where there is one instance only.
+    /// Resolves when this instance must hand the volume over to another one, by ending its transactions and closing the volume.
+    /// Never resolves for single-instance stores.
     fn asked_to_hand_over(&self) -> BoxFuture<'_, ()> {
         Box::pin(std::future::pending())
     }
 
-    /// Resolves when the volume is lost to this instance: fenced by a newer writer, or its lease is gone and cannot be
-    /// had back. The engine must stop.
+    /// Resolves when this instance has lost the volume, because a newer writer fenced it or its lease is irrecoverably gone. The
+    /// engine must stop.
     fn lost(&self) -> BoxFuture<'_, VolumeError>;
 }

@@ -1,33 +1,33 @@
-//! Times and sizes that tests and the simulator change.
+//! The driver's timeouts and size limits, which only tests and the simulator change.
 
 use std::time::Duration;
 
 use crate::LAL_BYTES;
 
-/// See the module. Users get the default.
+/// The driver's timeouts and size limits. Production always uses the defaults.
 #[derive(Debug, Clone)]
 pub struct Tuning {
-    /// The highest LSN allocation limit that any writer of the volume has: so much an opening voids above the VDL.
+    /// The highest LSN allocation limit of any writer of the volume. An opening truncates this much above the VDL.
     pub lal_max: u64,
-    /// How long a node may take to connect, or to answer a request.
+    /// The timeout for connecting to a node and for each request.
     pub call_timeout: Duration,
-    /// How long a page is tried for.
+    /// How long a page read is retried.
     pub read_deadline: Duration,
     /// How long a new protection group may take to become writable.
     pub grow_deadline: Duration,
-    /// Seconds of silence, where answers are due, after which a connection is given up.
+    /// The number of seconds without an expected reply after which a connection is closed.
     pub stalled_ticks: u32,
-    /// Log kept for segments that lack it, in bytes, once it is durable. What is not durable is kept in any case; the
-    /// LSN allocation limit bounds it.
+    /// The amount of durable log retained for lagging segments, in bytes. Log that is not durable is always retained, and is
+    /// bounded by the LSN allocation limit.
     pub retained_bytes: usize,
     /// A batch over this size is closed and another one opened. Well below what a segment accepts.
     pub batch_bytes: usize,
-    /// Log asked for at a time, in bytes, when one segment is copied to another. Well below the largest frame.
+    /// The amount of log per request when copying between segments, in bytes. It is well below the maximum frame size.
     pub copy_bytes: u32,
-    /// Record links asked for at a time when a volume is opened.
+    /// The number of record links per request during an opening.
     pub chain_records: u32,
-    /// Each time there are so many truncation ranges more, an opening asks all segments which of them may be forgotten. A few cost
-    /// nothing, and asking takes a moment of the opening.
+    /// An opening asks all segments for obsolete truncation ranges whenever their number is a multiple of this. A few ranges cost
+    /// nothing, whereas asking delays the opening.
     pub ranges_few: usize,
 }
 

@@ -1,4 +1,4 @@
-//! An open volume: the [`LogStore`] over six segments a protection group.
+//! An open volume, which implements [`LogStore`] over six segments per protection group.
 
 use std::sync::Arc;
 
@@ -14,8 +14,8 @@ use crate::{
     BoxFuture, Excerpts, Feed, LogStore, OpenTransaction, PageImage, Reservation, VolumeError, images,
 };
 
-/// A volume that this process has open for write. Dropping it stops the driver and lets the lease lapse;
-/// [`Volume::close`] gives it back.
+/// A volume that this process has open for writing. Dropping it stops the driver and lets the lease expire, whereas
+/// [`Volume::close`] releases the lease.
 pub struct Volume {
     pub(crate) shared: Arc<Shared>,
     pub(crate) commands: mpsc::UnboundedSender<Command>,
@@ -23,24 +23,24 @@ pub struct Volume {
     pub(crate) name: String,
     pub(crate) epoch: VolumeEpoch,
     pub(crate) geometry: Geometry,
-    /// Where a branch's pages are that it has not written itself. All of its log lies above that point.
+    /// The source of the pages that a branch has not written itself. All of the branch's own log is above the origin's LSN.
     pub(crate) origin: Option<Arc<Past>>,
 }
 
 impl Volume {
-    /// This writer's epoch.
+    /// Returns this writer's epoch.
     #[must_use]
     pub fn epoch(&self) -> VolumeEpoch {
         self.epoch
     }
 
-    /// How its pages are spread over protection groups.
+    /// Returns the mapping of pages to protection groups.
     #[must_use]
     pub fn geometry(&self) -> Geometry {
         self.geometry
     }
 
-    /// Where it stands. The points are current; members and nodes are as of a moment ago.
+    /// Returns the volume's status. The LSNs are current, and members and nodes are as of the driver's last tick.
     #[must_use]
     pub fn status(&self) -> VolumeStatus {
         let (groups, nodes) = self.shared.members.lock().clone();
@@ -58,17 +58,17 @@ impl Volume {
         }
     }
 
-    /// Volume complete LSN: to here every record has met its quorum. At or above the VDL.
+    /// Returns the volume complete LSN, up to which every record has met its quorum. It is at or above the VDL.
     #[must_use]
     pub fn vcl(&self) -> Lsn {
         self.shared.vcl()
     }
 
-    /// The image of `page` as of `read_point`, at or below the VDL. `required_scl` is the last record of the page's protection
-    /// group at or below it. The caller keeps the point readable by [`LogStore::set_read_floor`].
+    /// Reads `page` as of `read_point`, which must be at or below the VDL. `required_scl` is the last LSN of the page's protection
+    /// group at or below that point. The caller must keep the point readable with [`LogStore::set_read_floor`].
     ///
     /// # Errors
-    /// [`VolumeError::ReadPointGone`] when the read floor was above it; otherwise as [`LogStore::read_page`].
+    /// [`VolumeError::ReadPointGone`] if the minimum read point was above `read_point`; otherwise as [`LogStore::read_page`].
     pub async fn read_page_at(
         &self,
         page: PageId,
@@ -80,7 +80,7 @@ impl Volume {
         self.ask(move |reply| Command::Read { wanted, reply }).await
     }
 
-    /// Asks the driver something.
+    /// Sends a command to the driver and waits for its result.
     async fn ask<T>(
         &self,
         command: impl FnOnce(oneshot::Sender<Result<T, VolumeError>>) -> Command,

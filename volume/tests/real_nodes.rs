@@ -1,5 +1,5 @@
-//! The driver over six real storage nodes and three real metadata members, all in this process, each on a disk folder of
-//! its own.
+//! Tests the driver against six real storage nodes and three real metadata members, all in this process and each with its own data
+//! directory.
 
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, TcpListener};
@@ -15,7 +15,7 @@ use sextant_segment_store::SegmentConfig;
 use sextant_volume::{LogStore, OpenOptions, Volume, VolumeError};
 use tokio::sync::oneshot;
 
-/// A port below those that the system gives to outgoing connections: nobody takes it while its node is down.
+/// Returns a port below the ephemeral range, so that no outgoing connection takes it while its node is down.
 fn free_port() -> SocketAddr {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     let start = 20_000 + (std::process::id() % 110) as u16 * 100;
@@ -86,7 +86,7 @@ impl Cluster {
         let (stop, stopped) = oneshot::channel::<()>();
         let thread = std::thread::spawn(move || {
             let result = sextant_segment_store::run(config, async {
-                // A dropped sender means the same: the test is over.
+                // A dropped sender also means that the test is over.
                 let _ = stopped.await;
             });
             if let Err(error) = result {
@@ -96,7 +96,7 @@ impl Cluster {
         self.nodes[n] = Some(Running { stop, thread });
     }
 
-    /// Ends it without warning to anybody; what was not flushed is gone.
+    /// Stops node `n` abruptly. Unflushed data is lost.
     fn stop_node(&mut self, n: usize) {
         let Running { stop, thread } = self.nodes[n].take().expect("it runs");
         let _ = stop.send(());
@@ -118,7 +118,7 @@ impl Drop for Cluster {
     fn drop(&mut self) {
         for n in 0..self.nodes.len() {
             if let Some(Running { stop, thread }) = self.nodes[n].take() {
-                // A node that failed has said so; a second panic here would hide it.
+                // A failed node has already reported its error, and a second panic here would hide it.
                 let _ = stop.send(());
                 let _ = thread.join();
             }

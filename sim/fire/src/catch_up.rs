@@ -1,4 +1,4 @@
-//! Whether storage nodes have what their peers have, as all of them say in `/health`.
+//! Uses `/health` to check whether storage nodes have caught up with their peers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,19 +9,19 @@ use tokio::task::JoinSet;
 
 use crate::cluster::{Cluster, NODES};
 
-/// How long a process may take to say how it is.
+/// The timeout for a health request.
 pub(crate) const PATIENCE: Duration = Duration::from_millis(500);
 
 /// A segment, as volume and protection group.
 type Segment = (u64, u64);
-/// Where a copy stands: volume epoch, then SCL.
+/// A copy's log position: volume epoch, then SCL.
 type Place = (u64, u64);
-/// By segment: where the most complete copy stood when the fault was over. A copy of an older opening does not count: what
-/// it has beyond the others may be void.
+/// For each segment, the position of the most complete copy when the fault ended. Copies with an older epoch are ignored, because
+/// their extra log may have been truncated.
 pub(crate) type Target = BTreeMap<Segment, Place>;
 
-/// Whether the victims have what their peers had when first asked: that becomes `target`. What an opening has truncated
-/// since then nobody has.
+/// Whether the victims have caught up with `target`, which the first call sets to the best peers' positions. Log that recovery has
+/// truncated since then is not required.
 pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Option<Target>) -> bool {
     let nodes = ask(cluster).await;
     let mut best = Target::new();
@@ -30,7 +30,7 @@ pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Opti
         *known = (*known).max(*place);
     }
     let target = target.get_or_insert_with(|| best.clone());
-    // With backups, copies move and volumes come and go. Only an engine makes the copies that a node lacks altogether.
+    // With backups, copies move and volumes are created and dropped. Only an engine creates the copies that a node lacks entirely.
     let view = match &cluster.tools {
         Some(tools) => Some(tools.meta.with_deadline(PATIENCE).cluster().await),
         None => None,
@@ -58,7 +58,7 @@ pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Opti
     })
 }
 
-/// Where the copies of every node stand that answers and is well.
+/// Returns the positions of the copies on every node that responds and is healthy.
 async fn ask(cluster: &Cluster) -> BTreeMap<usize, Target> {
     let mut asking = JoinSet::new();
     for node in 0..NODES {

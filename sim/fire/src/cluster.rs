@@ -1,18 +1,18 @@
-//! A cluster of real processes, each role started by itself, with a proxy in front of every metadata member and every
-//! storage node. There is a second place for an engine, which takes over from a paused one.
+//! A cluster with one real process per role, and a proxy for every metadata member and storage node. A second engine slot takes
+//! over from a paused engine.
 //!
-//! | port above the base | who |
+//! | port offset | use |
 //! | --- | --- |
 //! | 0, 1 | SQL of the two engines |
 //! | 11 to 13, 21 to 23 | metadata members, their HTTP |
-//! | 14 to 16 | proxies in front of them |
+//! | 14 to 16 | the metadata members' proxies |
 //! | 31 to 36, 41 to 46 | storage nodes, their HTTP |
-//! | 2 to 7 | proxies in front of them |
+//! | 2 to 7 | the storage nodes' proxies |
 //! | 50, 51 | the engines' HTTP |
 //! | 8, 9, 52, 53 | with backups: SQL and HTTP of the operator's engines |
-//! | 37, 47 | with backups: a spare storage node, which no fault strikes alone |
+//! | 37, 47 | with backups: a spare storage node, which no fault targets individually |
 //!
-//! Everybody knows only the proxies' addresses: a member has them as its peers, a node registers its own.
+//! Processes know only the proxies' addresses: members use them for their peers, and each node advertises its own proxy.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -27,52 +27,52 @@ use crate::ports::Ports;
 use crate::process::Role;
 use crate::proxy::{Fault, Proxy};
 
-/// Metadata members.
+/// The number of metadata members.
 pub const META: usize = 3;
-/// Storage nodes, two in each zone: nodes 0 and 1 in the first, and so on.
+/// The number of storage nodes. Each zone has two: nodes 0 and 1 are in the first, and so on.
 pub const NODES: usize = 6;
-/// The storage node whose folder may lie on a small file system.
+/// The storage node whose data directory may be on a small file system.
 pub const SMALL_NODE: usize = NODES - 1;
-/// Bytes of that file system: several times what the node keeps in a run of an hour.
+/// The size of the small file system: several times what the node stores in a one-hour run.
 pub const SMALL_DISK_BYTES: u64 = 512 << 20;
 
 /// How long a process may take to stop before it is killed.
 const STOP_PATIENCE: Duration = Duration::from_secs(5);
 
-/// Settings that make a short run see what otherwise takes days: log files that fill, pages made from them, a page cache
-/// that does not hold the bank, a volume that grows.
+/// The log file size. This and the following limits are small, so that a short run fills log files, materializes pages, overflows
+/// the page cache and grows the volume.
 const LOG_FILE_BYTES: u64 = 8 << 20;
-/// So much that the node with the small disk needs new files when it is full, and the same for all: a copy that lags by more than
-/// its peers keep cannot be brought up to date before storage nodes copy pages.
+/// Large enough that the node with the small disk needs new log files when the disk is full. All nodes use the same budget,
+/// because a copy that lags by more than its peers retain can catch up only by copying pages.
 const LOG_BUDGET_BYTES: u64 = 160 << 20;
 const CACHE_BYTES: u64 = 4 << 20;
 const PAGES_PER_PG: u64 = 1024;
 
-/// See the module.
+/// The processes and proxies of a test cluster.
 #[derive(Debug)]
 pub struct Cluster {
     /// Metadata members.
     pub meta: Vec<Role>,
     /// Storage nodes.
     pub nodes: Vec<Role>,
-    /// Two places for an engine, of which one is to run.
+    /// Two engine slots, of which one should be running.
     pub engines: [Role; 2],
-    /// The place whose engine is the writer.
+    /// The index in `engines` of the writer.
     pub writer: usize,
-    /// In front of the metadata members.
+    /// The proxies for the metadata members.
     pub meta_links: Vec<Proxy>,
-    /// In front of the storage nodes.
+    /// The proxies for the storage nodes.
     pub node_links: Vec<Proxy>,
-    /// How an operator reaches it, if it has an archive.
+    /// The simulated operator's access to the cluster, if it has an archive.
     pub(crate) tools: Option<Tools>,
-    /// The flag that names the certificate, if there is one.
+    /// The flag that specifies the certificate, if TLS is used.
     tls: Vec<String>,
     ports: Ports,
 }
 
 impl Cluster {
-    /// Proxies listen; no process runs yet. Data and logs lie in `dir`, logs in `dir/logs`. To be called on a runtime.
-    /// [`SMALL_NODE`] has its data in `small_disk`, if there is one.
+    /// Starts the proxies but no process yet. Data goes in `dir` and logs in `dir/logs`; [`SMALL_NODE`] stores its data in
+    /// `small_disk`, if given. Must be called on a Tokio runtime.
     pub async fn new(
         sextant: &Path,
         dir: &Path,
@@ -118,7 +118,7 @@ impl Cluster {
         })
     }
 
-    /// Has all processes use the certificate in a folder.
+    /// Configures all processes to use the certificate in `folder`.
     pub(crate) fn use_tls(&mut self, folder: &Path) {
         let tls = vec!["--tls-dir".to_owned(), folder.display().to_string()];
         self.roles().for_each(|role| role.add_arguments(&tls));
@@ -148,25 +148,25 @@ impl Cluster {
         Ok(())
     }
 
-    /// The flags with which a command reaches the cluster.
+    /// Returns the flags that a command needs to reach the cluster.
     pub(crate) fn flags(&self) -> Vec<String> {
         self.addresses().meta_flags().chain(self.tls.iter().cloned()).collect()
     }
 
-    /// Starts what does not run: metadata, storage, the writer.
+    /// Starts the metadata members, storage nodes and writer that are not running.
     pub fn start_all(&mut self) -> io::Result<()> {
         let writer = self.writer;
         self.meta.iter_mut().chain(&mut self.nodes).try_for_each(Role::start)?;
         self.engines[writer].start()
     }
 
-    /// Kills everything at the same time; returns how many processes that were.
+    /// Kills all processes at once and returns how many were running.
     pub fn kill_all(&mut self) -> u64 {
         self.roles().for_each(|role| role.shoot());
         self.roles().map(|role| u64::from(role.reap())).sum()
     }
 
-    /// Stops everything as an operator does.
+    /// Stops all processes gracefully.
     pub fn stop_all(&mut self) {
         self.engines
             .iter_mut()
@@ -175,22 +175,22 @@ impl Cluster {
             .for_each(|r| r.stop(STOP_PATIENCE));
     }
 
-    /// All links pass everything again.
+    /// Clears the faults on all proxies.
     pub fn heal_links(&self) {
         self.links().for_each(|link| link.set(Fault::None));
     }
 
-    /// All proxies.
+    /// Returns all proxies.
     pub fn links(&self) -> impl Iterator<Item = &Proxy> {
         self.meta_links.iter().chain(&self.node_links)
     }
 
-    /// All roles.
+    /// Returns all metadata, storage and engine roles.
     pub fn roles(&mut self) -> impl Iterator<Item = &mut Role> {
         self.meta.iter_mut().chain(&mut self.nodes).chain(&mut self.engines)
     }
 
-    /// Where SQL may be answered, the present writer first.
+    /// Returns the engines' SQL ports, the current writer's first.
     #[must_use]
     pub fn sql_ports(&self) -> [u16; 2] {
         let port = |place: usize| self.addresses().sql(place).port();
@@ -203,19 +203,19 @@ impl Cluster {
         self.addresses().node_http(node).to_string()
     }
 
-    /// `host:port` of a metadata member's.
+    /// Returns the `host:port` of a metadata member's HTTP server.
     #[must_use]
     pub fn meta_http(&self, member: usize) -> String {
         self.addresses().meta_http(member).to_string()
     }
 
-    /// Where a storage node serves, past its proxy.
+    /// Returns a storage node's direct address, which bypasses its proxy.
     #[must_use]
     pub fn node_address(&self, node: usize) -> SocketAddr {
         self.addresses().node(node)
     }
 
-    /// Where the metadata members are reached, through their proxies.
+    /// Returns the addresses of the metadata members' proxies.
     #[must_use]
     pub fn meta_addresses(&self) -> Vec<SocketAddr> {
         (0..META).map(|n| self.addresses().meta_proxy(n)).collect()
@@ -226,7 +226,7 @@ impl Cluster {
     }
 }
 
-/// Who is where, and is told what.
+/// Computes each process's addresses and command-line arguments from the base port.
 struct Addresses {
     base: u16,
 }

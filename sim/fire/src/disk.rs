@@ -1,7 +1,7 @@
-//! A small file system of our own, which can be filled: an ext4 on a loop device, in a mount namespace of our own.
+//! A small private file system for disk-full faults: ext4 on a loop device, in a private mount namespace.
 //!
-//! What must hold: nothing of it outlives us. The mount is seen only by this program and the processes it starts from
-//! here on, so the kernel unmounts it with the last of them, however they end, and frees the loop device.
+//! Invariant: the mount does not outlive the test. Only this program and the processes that it starts afterwards can see it, so
+//! the kernel unmounts it and frees the loop device when the last of them exits, for any reason.
 
 use std::fs::File;
 use std::io;
@@ -9,7 +9,7 @@ use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Why there is no such file system here; the fault is skipped.
+/// The reason why the small file system cannot be created. The disk-full fault is then skipped.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct NoDisk(String);
@@ -21,8 +21,8 @@ pub struct SmallDisk {
 }
 
 impl SmallDisk {
-    /// Makes a file system of `bytes` in a file beside `mount`, and mounts it there. Moves the calling thread into a mount
-    /// namespace of its own: threads and processes that are to see the disk must be started by it afterwards.
+    /// Creates a file system of `bytes` in a file next to `mount`, and mounts it there. Moves the calling thread into a private
+    /// mount namespace, so only threads and processes that it starts afterwards see the disk.
     pub fn mount(mount: &Path, bytes: u64) -> Result<SmallDisk, NoDisk> {
         // SAFETY: geteuid touches no memory.
         if unsafe { libc::geteuid() } != 0 {
@@ -39,7 +39,7 @@ impl SmallDisk {
         Ok(SmallDisk { mount: mount.to_owned() })
     }
 
-    /// Takes all the space that is left.
+    /// Fills the remaining space with a ballast file.
     pub fn fill(&self) -> io::Result<()> {
         let ballast = File::create(self.ballast())?;
         let (mut taken, mut step) = (0, 64 << 20);
@@ -56,7 +56,7 @@ impl SmallDisk {
         Ok(())
     }
 
-    /// Gives it back.
+    /// Frees the space that `fill` allocated.
     pub fn relieve(&self) -> io::Result<()> {
         std::fs::remove_file(self.ballast())
     }
@@ -68,12 +68,12 @@ impl SmallDisk {
 
 impl Drop for SmallDisk {
     fn drop(&mut self) {
-        // Whoever still uses it keeps it until the end.
+        // The unmount is lazy: a process that still uses the file system keeps it until it exits.
         let _ = run(Command::new("umount").arg("--lazy").arg(&self.mount));
     }
 }
 
-/// Nothing that is mounted from here on is seen elsewhere.
+/// Enters a private mount namespace, so that later mounts are invisible to other processes.
 fn own_namespace() -> io::Result<()> {
     // SAFETY: unshare takes flags and touches no memory of ours.
     if unsafe { libc::unshare(libc::CLONE_NEWNS) } != 0 {

@@ -1,5 +1,5 @@
-//! The disk of one storage node is filled: the node must refuse log by its typed error, go on serving reads, and take log
-//! again once there is space.
+//! The disk-full fault. The affected storage node must reject log writes with a typed error, keep serving reads, and accept writes
+//! again once space is available.
 
 use std::io;
 use std::time::{Duration, Instant};
@@ -16,19 +16,19 @@ use crate::catch_up::PATIENCE;
 use crate::cluster::SMALL_NODE;
 use crate::storm::Storm;
 
-/// How long until the node's log needs a file that it cannot have. When it does not come to that the run says so.
+/// How long to wait for the node to need a log file that it cannot allocate. If that never happens, the report notes it.
 const REFUSED_LIMIT: Duration = Duration::from_secs(20);
-/// How long until the node takes log again. It looks for space every second.
+/// How long the node may take to accept log writes again. It checks for space every second.
 const ACCEPTED_LIMIT: Duration = Duration::from_secs(30);
-/// Longest wait for one statement of the log's filler.
+/// The timeout for each statement of `fill_log`.
 const STATEMENT_LIMIT: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// Pages read while the disk is full.
+/// The number of pages to read while the disk is full.
 const PAGES: u64 = 32;
-/// Refusals by [`SegmentError::DeviceFull`], in the node's metrics.
+/// The node's metric that counts [`SegmentError::DeviceFull`] errors.
 const REFUSALS: &str = "sextant_segment_errors_total{kind=\"device_full\"}";
 
-/// Fills the disk, and gives the space back `lasts` after the node has refused log.
+/// Fills the disk, and frees the space `lasts` after the node has rejected a log write.
 pub(crate) async fn strike(storm: &mut Storm<'_>, lasts: Duration) -> io::Result<()> {
     let Some(disk) = storm.disk else { return Ok(()) };
     disk.fill()?;
@@ -73,7 +73,7 @@ async fn is_well(storm: &Storm<'_>) -> bool {
     health.is_ok_and(|health| health["ok"] == true && health["detail"]["device_full"] == false)
 }
 
-/// Writes log until the node has refused some; false when it does not within the limit.
+/// Generates log until the node rejects a write. Returns false on timeout.
 async fn refuses(storm: &Storm<'_>) -> bool {
     let before = refusals(storm).await;
     let ports = storm.cluster.sql_ports();
@@ -88,11 +88,11 @@ async fn refuses(storm: &Storm<'_>) -> bool {
     refused
 }
 
-/// Changes the same rows again and again: megabytes of log, and pages that are there already.
+/// Updates the same rows repeatedly, which generates megabytes of log without adding pages.
 async fn fill_log(ports: [u16; 2]) {
     let Some(client) = bank::connect_within(&ports, REFUSED_LIMIT).await else { return };
     let create = "CREATE TABLE fire_bulk (id int PRIMARY KEY, filler text)";
-    // There already after the first time.
+    // The table already exists after the first disk-full fault.
     let _ = client.batch_execute(create).await;
     for id in 0..200 {
         let _ = client.execute("INSERT INTO fire_bulk VALUES ($1, '')", &[&id]).await;
@@ -106,7 +106,7 @@ async fn fill_log(ports: [u16; 2]) {
     }
 }
 
-/// Reads the first pages of the node's first segment at its own VDL; returns how many there were.
+/// Reads the first pages of the node's first segment at that segment's VDL, and returns how many were read.
 async fn read_pages(storm: &Storm<'_>) -> Result<u64, String> {
     let text = |error: AdminError| error.to_string();
     let meta = MetaClient::new(storm.cluster.meta_addresses());
@@ -127,7 +127,7 @@ async fn read_pages(storm: &Storm<'_>) -> Result<u64, String> {
                 page::verify(bytes, id).map_err(|error| error.to_string())?;
                 pages += 1;
             }
-            // The readers have moved on from there.
+            // The minimum read point has since advanced past this LSN.
             Err(AdminError::Refused(SegmentError::ReadPointTooOld { .. })) => {}
             Err(error) => return Err(format!("page {id}: {error}")),
         }

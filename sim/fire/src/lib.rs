@@ -1,22 +1,21 @@
-//! Real processes under fire: a cluster of real `sextant` processes on loopback, every link through a proxy that commits
-//! the faults of a network, processes killed and paused, a disk filled, while a bank works; and an oracle that says what
-//! was lost.
+//! Fault injection with real processes. A cluster of `sextant` processes runs a bank workload on loopback while proxies inject
+//! network faults, processes are killed and paused, and a disk is filled. A final check reports any lost data.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`proxy`] | TCP with faults, switched at run time |
-//! | [`process`], [`ports`], [`disk`] | processes, ports and a small disk of our own |
-//! | [`cluster`] | which roles there are, and who is told which address |
-//! | [`bank`] | the workload, and what its clients know |
-//! | [`plan`] | which fault strikes next, within the fault atlas |
-//! | [`storm`] | faults strike and end; what must hold meanwhile |
-//! | [`catch_up`] | whether a storage node has what its peers have |
-//! | [`full_disk`], [`replace`] | the two faults that take several steps |
-//! | [`backups`] | an operator clones, restores and rewinds meanwhile |
-//! | [`run`] | the whole run: start, storm, heal, verify, kill everything, verify again |
-//! | [`report`] | the oracle's verdict |
+//! | [`proxy`] | a TCP proxy whose faults can be switched at run time |
+//! | [`process`], [`ports`], [`disk`] | child processes, port reservation and a small private disk |
+//! | [`cluster`] | the cluster's roles and their addresses |
+//! | [`bank`] | the workload and its clients' records |
+//! | [`plan`] | choosing the next fault, within the limits that the cluster must tolerate |
+//! | [`storm`] | starting and ending faults, and checking liveness meanwhile |
+//! | [`catch_up`] | checking that a storage node has caught up with its peers |
+//! | [`full_disk`], [`replace`] | the two multi-step faults |
+//! | [`backups`] | concurrent clones, restores and rewinds |
+//! | [`run`] | the whole run: start, inject faults, recover, verify, kill everything, verify again |
+//! | [`report`] | the results of a run |
 //!
-//! What must hold: a run is bounded in time, ends by itself, and leaves no process, mount or file behind, however it ends.
+//! Invariant: a run takes bounded time, terminates by itself, and leaves no process, mount or file, however it ends.
 
 mod backups;
 pub mod bank;

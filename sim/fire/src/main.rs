@@ -1,5 +1,5 @@
-//! `sextant-fire`: a cluster of real processes under fire, and the oracle's verdict. Exit code 0 when nothing was found, 1
-//! when something was, 2 when there is no verdict.
+//! `sextant-fire` injects faults into a cluster of real processes and verifies the data. The exit code is 0 if all checks pass, 1
+//! if a check fails, and 2 if the run could not be completed.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -8,23 +8,23 @@ use std::time::Duration;
 use clap::Parser;
 use sextant_fire::{Extras, Limit, Wish};
 
-/// Runs a cluster of real processes under fire while a bank works on it, and tells what was lost
+/// Injects faults into a cluster of real processes under a bank workload, and reports any lost data
 #[derive(Debug, Parser)]
 #[command(name = "sextant-fire", version)]
 struct Arguments {
-    /// How long faults strike; starting and verifying come on top
+    /// How long to inject faults, not counting startup and verification
     #[arg(long, default_value_t = 60, conflicts_with = "kills")]
     seconds: u64,
-    /// Faults strike until so many processes were killed; everything at once counts as one
+    /// Inject faults until this many processes were killed; killing all at once counts as one
     #[arg(long)]
     kills: Option<u64>,
-    /// What faults are drawn from. Timing is the machine's, so a seed gives the same kinds of faults, not the same run
+    /// The random seed for faults. Timing depends on the machine, so a seed repeats the kinds of faults but not the exact run
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// An operator clones, restores, rewinds, looks back, drains nodes and unmounts the archive meanwhile
+    /// Also run clones, restores, rewinds, time-travel queries, node drains and archive outages
     #[arg(long)]
     backups: bool,
-    /// The processes speak TLS to each other
+    /// Use TLS between the processes
     #[arg(long)]
     tls: bool,
     /// The program under test. Default: the one built beside this program
@@ -51,7 +51,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// `sextant` in the folder of this program.
+/// Returns the path of `sextant` in this program's directory.
 fn beside() -> PathBuf {
     std::env::current_exe().map_or_else(|_| "sextant".into(), |own| own.with_file_name("sextant"))
 }

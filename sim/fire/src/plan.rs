@@ -1,11 +1,12 @@
-//! Which fault strikes next, drawn from a seed within the fault atlas.
+//! Chooses the next fault from a seed, within the limits that the cluster must tolerate.
 //!
-//! What must hold ([`Impaired::allows`]): at most two of six storage nodes are impaired while commits must go on, three when
-//! only survival is checked; at most one of three metadata members; the engine one way at a time. A node is impaired from
-//! the strike until it has what its peers have. Everything may be killed at once when nothing else is going on.
+//! Invariants ([`Impaired::allows`]): at most two of six storage nodes are impaired while commits must continue, or three when
+//! only durability is checked. At most one of three metadata members is impaired, and the engine has one fault at a time. A node
+//! counts as impaired from the start of the fault until it has caught up with its peers. All processes may be killed at once only
+//! when nothing is impaired.
 //!
-//! The plan is pure; what really happens, and when, also depends on the machine. So a seed draws the same kinds of faults in
-//! every run, and not the same run.
+//! The plan is deterministic, but the actual timing depends on the machine. A seed therefore repeats the kinds of faults, not the
+//! exact run.
 
 use std::fmt;
 use std::time::Duration;
@@ -15,19 +16,19 @@ use sextant_sim::rng::Rng;
 use crate::cluster::{META, NODES, SMALL_NODE};
 use crate::proxy::{Fault, Silence};
 
-/// Storage nodes that may be impaired while commits must go on.
+/// The maximum number of storage nodes that may be impaired while commits must continue.
 pub const IMPAIRED_MAX: usize = 2;
 
-/// What strikes.
+/// A fault to inject, with its targets.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Strike {
-    /// SIGKILL of storage nodes, together; started again at the end.
+    /// Kills these storage nodes together with SIGKILL, and restarts them when the fault ends.
     KillNodes(Vec<usize>),
-    /// SIGSTOP of a storage node, SIGCONT at the end.
+    /// Pauses a storage node with SIGSTOP, and sends SIGCONT when the fault ends.
     PauseNode(usize),
     /// A fault of the link to a storage node.
     NodeLink(usize, Fault),
-    /// The disk of [`SMALL_NODE`] is filled until it refuses log, then has space again.
+    /// Fills the disk of [`SMALL_NODE`] until the node rejects log writes, then frees the space.
     FullDisk,
     /// SIGKILL of a metadata member.
     KillMeta(usize),
@@ -37,46 +38,46 @@ pub enum Strike {
     MetaLink(usize, Fault),
     /// SIGKILL of the engine.
     KillEngine,
-    /// SIGSTOP of the engine until another one serves, then SIGCONT: it must end as fenced.
+    /// Pauses the engine with SIGSTOP until another engine has taken over, then sends SIGCONT. The old engine must exit as fenced.
     ReplaceEngine,
     /// SIGKILL of every process at once.
     KillEverything,
 }
 
-/// A drawn fault.
+/// A randomly chosen fault and its duration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Drawn {
-    /// What.
+    /// The fault to inject.
     pub strike: Strike,
-    /// For how long at least.
+    /// The minimum duration of the fault.
     pub lasts: Duration,
 }
 
-/// What is impaired now.
+/// The processes that are currently affected by a fault or still recovering from one.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Impaired {
-    /// Storage nodes.
+    /// Whether each storage node is impaired.
     pub nodes: [bool; NODES],
-    /// Metadata members.
+    /// Whether each metadata member is impaired.
     pub meta: [bool; META],
-    /// The engine.
+    /// Whether the engine is impaired.
     pub engine: bool,
 }
 
 impl Impaired {
-    /// Storage nodes that are impaired.
+    /// Returns the number of impaired storage nodes.
     #[must_use]
     pub fn nodes_down(&self) -> usize {
         self.nodes.iter().filter(|impaired| **impaired).count()
     }
 
-    /// Nothing is impaired.
+    /// Whether no process is impaired.
     #[must_use]
     pub fn is_healthy(&self) -> bool {
         *self == Impaired::default()
     }
 
-    /// Whether the atlas allows the strike now.
+    /// Whether `strike` can be injected now without exceeding the tolerated faults.
     #[must_use]
     pub fn allows(&self, strike: &Strike) -> bool {
         let nodes = |more: usize| self.nodes_down() + more <= IMPAIRED_MAX;
@@ -85,7 +86,7 @@ impl Impaired {
             !others && !self.meta[member]
         };
         match strike {
-            // An AZ and one more: nothing is lost, and commits wait. Only from full health.
+            // Losing a zone and one more node blocks commits but loses no data. It is allowed only in a healthy cluster.
             Strike::KillNodes(victims) if victims.len() == 3 => self.is_healthy(),
             Strike::KillNodes(victims) => {
                 nodes(victims.len()) && victims.iter().all(|victim| !self.nodes[*victim])
@@ -101,7 +102,7 @@ impl Impaired {
     }
 }
 
-/// Draws faults.
+/// A seeded generator of faults.
 #[derive(Debug)]
 pub struct Plan {
     rng: Rng,
@@ -109,18 +110,18 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The plan of a seed; with `full_disk` the small disk is there to be filled.
+    /// Creates the plan for `seed`. `full_disk` specifies whether the small disk is available.
     #[must_use]
     pub fn new(seed: u64, full_disk: bool) -> Plan {
         Plan { rng: Rng::new(seed), full_disk }
     }
 
-    /// Time until the next strike.
+    /// Returns a random delay before the next fault.
     pub fn pause(&mut self) -> Duration {
         Duration::from_millis(self.rng.between(200, 1500))
     }
 
-    /// A strike that the atlas allows now; none when what was drawn is not.
+    /// Chooses a random fault. Returns `None` if that fault is not allowed now.
     pub fn draw(&mut self, now: &Impaired) -> Option<Drawn> {
         let drawn = self.any();
         let there = self.full_disk || !drawn.strike.needs_small_disk();
@@ -164,7 +165,7 @@ impl Plan {
     }
 }
 
-/// One of each kind that the short run is to see at least once, in an order that the atlas allows.
+/// Returns the fixed faults that start every run, so that even a short run covers each main kind.
 #[must_use]
 pub fn opening() -> Vec<Drawn> {
     let drawn = |strike, millis| Drawn { strike, lasts: Duration::from_millis(millis) };
@@ -193,7 +194,7 @@ fn pick<'a, T>(rng: &mut Rng, all: &'a [T]) -> &'a T {
 }
 
 impl Strike {
-    /// Its kind, for counting.
+    /// Returns the label under which the report counts this fault.
     #[must_use]
     pub fn kind(&self) -> String {
         match self {
@@ -212,13 +213,13 @@ impl Strike {
         }
     }
 
-    /// Whether it strikes the small disk.
+    /// Whether the fault needs the small disk.
     #[must_use]
     pub fn needs_small_disk(&self) -> bool {
         *self == Strike::FullDisk
     }
 
-    /// Marks what it impairs.
+    /// Sets the fault's targets to `impaired` in `now`.
     pub fn impair(&self, now: &mut Impaired, impaired: bool) {
         match self {
             Strike::KillNodes(victims) => victims.iter().for_each(|victim| now.nodes[*victim] = impaired),

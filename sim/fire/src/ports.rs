@@ -1,24 +1,25 @@
-//! Blocks of ports for clusters under test.
+//! Reserves blocks of ports for test clusters.
 
 use std::fs::File;
 use std::net::TcpListener;
 
-/// Ports of one cluster.
+/// The number of ports per cluster.
 const BLOCK: u16 = 60;
 
-/// A block of 60 ports that no other test has.
+/// A block of 60 ports reserved for one test.
 #[derive(Debug)]
 pub struct Ports {
-    /// The first.
+    /// The first port of the block.
     pub base: u16,
     _reserved: File,
 }
 
 impl Ports {
-    /// Looks between the ports of kept data folders, below those that the kernel gives to clients; a lock file keeps other tests away.
+    /// Reserves a free block between ports 10000 and 21000, which avoids both the ports of stored data directories and the
+    /// kernel's ephemeral ports. A lock file excludes other tests.
     ///
     /// # Panics
-    /// When all are taken.
+    /// If all blocks are taken.
     #[must_use]
     pub fn reserve() -> Ports {
         let blocks = (21_000 - 10_000) / BLOCK;
@@ -35,10 +36,10 @@ impl Ports {
         panic!("no free block of {BLOCK} ports");
     }
 
-    /// The block from `base` on, once no other test process has it.
+    /// Reserves the block that starts at `base`, waiting until no other test process holds it.
     ///
     /// # Panics
-    /// When its lock file cannot be made.
+    /// If the lock file cannot be created.
     #[must_use]
     pub fn at(base: u16) -> Ports {
         let file = lock_file(base).expect("lock file");

@@ -1,4 +1,4 @@
-//! Processes of this machine that we started: signals, and whether they still run.
+//! Starts, signals and monitors child processes.
 
 use std::fs::File;
 use std::io;
@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 /// Sends a signal to a process that this program started.
 ///
 /// # Panics
-/// When `pid` is no process of ours for sure: 0, 1 and negative numbers mean others, or many.
+/// If `pid` cannot be a child: 0, 1 and negative numbers address other processes or process groups.
 pub fn signal(pid: u32, signal: i32) {
     let pid = libc::pid_t::try_from(pid).expect("a process id");
     assert!(pid > 1, "not a process of ours");
@@ -18,8 +18,8 @@ pub fn signal(pid: u32, signal: i32) {
     unsafe { libc::kill(pid, signal) };
 }
 
-/// Whether a process runs; one that ended and was not yet waited for does not. While a thread of it is still on its way
-/// out, it holds files and their locks.
+/// Whether a process is running. A zombie is not, but a process with a thread that is still exiting is, because it still holds its
+/// files and their locks.
 #[must_use]
 pub fn runs(pid: u32) -> bool {
     let threads = std::fs::read_dir(Path::new("/proc").join(pid.to_string()).join("task"));
@@ -31,11 +31,11 @@ pub fn runs(pid: u32) -> bool {
     })
 }
 
-/// One role of a cluster: a command line, and the process that runs it, if any. The kernel ends the process with the
-/// thread that started it, so start it from one that lives as long as the cluster.
+/// One role of a cluster: a command line, and its process if it is running. The kernel kills the process when the thread that
+/// started it exits, so start it from a thread that lives as long as the cluster.
 #[derive(Debug)]
 pub struct Role {
-    /// Its name in reports, its log and its folder.
+    /// The name used in reports and for the role's log file and data directory.
     pub name: String,
     program: PathBuf,
     arguments: Vec<String>,
@@ -45,18 +45,18 @@ pub struct Role {
 }
 
 impl Role {
-    /// A role that does not run yet; what it says is appended to `log`.
+    /// Creates a role without starting it. Its output is appended to `log`.
     #[must_use]
     pub fn new(name: String, program: &Path, arguments: Vec<String>, log: PathBuf) -> Role {
         Role { name, program: program.to_owned(), arguments, log, child: None, paused: false }
     }
 
-    /// Adds to its command line, from the next start on.
+    /// Appends command-line arguments, which take effect at the next start.
     pub(crate) fn add_arguments(&mut self, more: &[String]) {
         self.arguments.extend_from_slice(more);
     }
 
-    /// Starts it, unless it runs.
+    /// Starts the process unless it is already running.
     pub fn start(&mut self) -> io::Result<()> {
         if self.child.is_some() {
             return Ok(());
@@ -70,38 +70,38 @@ impl Role {
         Ok(())
     }
 
-    /// Whether it runs as far as we know, paused or not; [`Role::ended`] finds out.
+    /// Whether the process was started and has not been seen to exit. It may be paused. [`Role::ended`] detects an exit.
     #[must_use]
     pub fn is_started(&self) -> bool {
         self.child.is_some()
     }
 
-    /// How it ended by itself, once.
+    /// Returns the exit status if the process has exited by itself. Each exit is reported once.
     pub fn ended(&mut self) -> Option<ExitStatus> {
         let status = self.child.as_mut()?.try_wait().ok()??;
         self.child = None;
         Some(status)
     }
 
-    /// SIGKILL, if it runs; returns whether it did.
+    /// Kills the process with SIGKILL and waits for it. Returns whether it was running.
     pub fn kill(&mut self) -> bool {
         self.shoot();
         self.reap()
     }
 
-    /// SIGKILL without waiting, so that many die at once. [`Role::reap`] must follow.
+    /// Sends SIGKILL without waiting, so that many processes can die at once. The caller must then call [`Role::reap`].
     pub fn shoot(&self) {
         if let Some(child) = &self.child {
             signal(child.id(), libc::SIGKILL);
         }
     }
 
-    /// Waits for a process that was told to end; returns whether there was one.
+    /// Waits for a signalled process to exit. Returns whether there was a process.
     pub fn reap(&mut self) -> bool {
         self.child.take().is_some_and(|mut child| child.wait().is_ok())
     }
 
-    /// SIGTERM, and SIGKILL when it takes longer than `patience`.
+    /// Sends SIGTERM, and then SIGKILL if the process has not exited within `patience`.
     pub fn stop(&mut self, patience: Duration) {
         self.resume();
         let Some(child) = &mut self.child else { return };
@@ -116,7 +116,7 @@ impl Role {
         self.kill();
     }
 
-    /// SIGSTOP.
+    /// Pauses the process with SIGSTOP.
     pub fn pause(&mut self) {
         if let Some(child) = &self.child {
             signal(child.id(), libc::SIGSTOP);
@@ -124,7 +124,7 @@ impl Role {
         }
     }
 
-    /// SIGCONT.
+    /// Resumes a paused process with SIGCONT.
     pub fn resume(&mut self) {
         if let Some(child) = self.child.as_ref().filter(|_| self.paused) {
             signal(child.id(), libc::SIGCONT);
@@ -132,7 +132,7 @@ impl Role {
         self.paused = false;
     }
 
-    /// The last lines of its log.
+    /// Returns the last lines of the role's log.
     #[must_use]
     pub fn last_lines(&self, lines: usize) -> String {
         let log = std::fs::read(&self.log).unwrap_or_default();
@@ -154,7 +154,7 @@ mod tests {
 
     use super::*;
 
-    /// A role that is a shell script; it does not look at its arguments.
+    /// Returns a role that runs a shell script and ignores its arguments.
     fn shell(dir: &Path, script: &str) -> Role {
         let path = dir.join("role.sh");
         std::fs::write(&path, format!("#!/bin/sh\n{script}\n")).expect("script");

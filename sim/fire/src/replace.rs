@@ -1,4 +1,4 @@
-//! The engine is paused until another one has taken over: a zombie, which must find out that its epoch is over.
+//! The failover fault: pauses the engine until another one has taken over. The old engine must then detect that it is fenced.
 
 use std::io;
 use std::time::{Duration, Instant};
@@ -8,11 +8,11 @@ use tokio::time::sleep;
 
 use crate::storm::Storm;
 
-/// How long a resumed engine may take to notice that it was replaced, and to end.
+/// How long a resumed engine may take to detect that it was replaced and exit.
 const FENCED_LIMIT: Duration = Duration::from_secs(20);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
-/// Pauses the writer, starts the other engine, resumes the first `lasts` after the other one serves.
+/// Pauses the writer and starts the other engine. Resumes the old writer `lasts` after the new one accepts connections.
 pub(crate) async fn strike(storm: &mut Storm<'_>, lasts: Duration) -> io::Result<()> {
     let old = storm.cluster.writer;
     storm.cluster.engines[old].pause();

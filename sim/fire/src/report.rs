@@ -1,4 +1,4 @@
-//! What a run did and what the oracle says: the summary, and the verdict as a whole.
+//! The summary of a run and its overall pass or fail result.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -6,50 +6,50 @@ use std::time::Duration;
 
 use crate::bank::{Reads, Verdict};
 
-/// Notes kept; what happens a hundred times needs no hundred lines.
+/// The maximum number of notes, so that a repeated event does not flood the report.
 const NOTES_MAX: usize = 10;
 
-/// See the module.
+/// The statistics and check results of a run.
 #[derive(Debug, Default)]
 pub struct Report {
-    /// What the plan was drawn from.
+    /// The seed of the fault plan.
     pub seed: u64,
-    /// How long faults struck.
+    /// How long faults were injected.
     pub lasted: Duration,
-    /// Faults by kind.
+    /// The number of injected faults, by kind.
     pub faults: BTreeMap<String, u64>,
-    /// Processes killed, alone or with their zone.
+    /// The number of processes killed, individually or with their zone.
     pub kills: u64,
-    /// Times that every process was killed at once.
+    /// How many times all processes were killed at once.
     pub whole_kills: u64,
-    /// Bits flipped on the way.
+    /// The number of bits that the proxies flipped.
     pub flips: u64,
-    /// Connections through the proxies, and those that the proxies reset.
+    /// The numbers of connections that the proxies accepted and reset.
     pub connections: (u64, u64),
-    /// Other things that happened, and how often.
+    /// Counts of other events, by description.
     pub events: BTreeMap<String, u64>,
-    /// Longest time from the end of a fault until its victims were like their peers.
+    /// The longest time from the end of a fault until its targets had caught up with their peers.
     pub longest_recovery: Duration,
     /// Longest time without a commit.
     pub longest_stall: Duration,
     /// Longest time without a commit while at most two storage nodes were impaired.
     pub longest_due_stall: Duration,
-    /// Errors that engines answered, by SQLSTATE.
+    /// The number of errors that engines returned, by SQLSTATE.
     pub refused: BTreeMap<String, u64>,
-    /// What the readers saw.
+    /// The results of the readers' snapshot checks.
     pub reads: Reads,
-    /// The bank after the faults, and again after the last kill of everything.
+    /// The results of checking the bank after the faults, and again after the final kill of all processes.
     pub verdicts: Vec<Verdict>,
-    /// What `sextant verify` said, each time.
+    /// The output of each `sextant verify` run.
     pub verified: Vec<String>,
-    /// Worth knowing, and not wrong.
+    /// Informational messages that are not failures.
     pub notes: Vec<String>,
-    /// What must not be.
+    /// Descriptions of the failures that were detected.
     pub findings: Vec<String>,
 }
 
 impl Report {
-    /// Nothing was found that must not be.
+    /// Whether the bank was verified and no check failed.
     #[must_use]
     pub fn is_clean(&self) -> bool {
         self.findings.is_empty()

@@ -1,5 +1,5 @@
-//! A whole run: a cluster starts, a bank works on it, faults strike; then all is healed, the bank is compared with what its
-//! clients know and the cluster with its invariants; then everything is killed, and compared again.
+//! Drives a whole run. It starts a cluster and the bank workload, injects faults, and waits for recovery. It then checks the bank
+//! against the clients' records and the cluster against its invariants, kills all processes, and checks again.
 
 use std::cell::Cell;
 use std::path::{Path, PathBuf};
@@ -19,66 +19,66 @@ use crate::ports::Ports;
 use crate::report::Report;
 use crate::storm::{START_LIMIT, Storm};
 
-/// Clients of the bank.
+/// The clients of the bank workload.
 const CREW: Crew = Crew { first: 0, tellers: 8, readers: 2, patience: Duration::from_secs(3) };
-/// Commits that a healed cluster must answer, and within how long.
+/// The number of commits that a recovered cluster must acknowledge, and the time limit for them.
 const COMMITS_AFTER: (u64, Duration) = (50, Duration::from_secs(30));
-/// Longest run for one kill wished.
+/// The time allowed per requested kill, which bounds the length of the run.
 const TIME_A_KILL: Duration = Duration::from_secs(20);
 /// How long `sextant verify` may take.
 const VERIFY_LIMIT: Duration = Duration::from_secs(120);
 
-/// How long faults strike.
+/// When to stop injecting faults.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Limit {
-    /// So long.
+    /// After this much time.
     Time(Duration),
-    /// Until so many processes were killed (everything at once counts as one), at most 20 s for each.
+    /// After this many processes were killed, allowing at most 20 s per kill. Killing all at once counts as one.
     Kills(u64),
 }
 
-/// What is to be done.
+/// The parameters of a run.
 #[derive(Debug, Clone)]
 pub struct Wish {
     /// The program under test.
     pub sextant: PathBuf,
-    /// How long.
+    /// When to stop injecting faults.
     pub limit: Limit,
-    /// What faults are drawn from.
+    /// The random seed for the fault plan.
     pub seed: u64,
 }
 
-/// What a run has beside the bank and the faults.
+/// Optional features of a run.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Extras {
-    /// An archive, a spare storage node, and an operator who uses both.
+    /// Adds an archive, a spare storage node, and a simulated operator that uses both.
     pub backups: bool,
-    /// TLS between the processes. The calling process uses that certificate from then on, so it can make only one such run.
+    /// Enables TLS between the processes. The calling process keeps using that certificate, so it can do only one such run.
     pub tls: bool,
 }
 
-/// Why there is no verdict. Everything was cleaned up.
+/// The reason why a run ended without a result. Cleanup has been done.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum FireError {
-    /// There is no program to test.
+    /// The `sextant` binary was not found.
     #[error(
         "there is no sextant at {}: build it with \"cargo build{} -p sextant\", or name another one with --sextant",
         .path.display(),
         if cfg!(debug_assertions) { "" } else { " --release" }
     )]
     NoSextant {
-        /// Where it was looked for.
+        /// The path that was tried.
         path: PathBuf,
     },
-    /// The machine does not let us.
+    /// An operating system call failed.
     #[error("cannot run a cluster here: {0}")]
     Io(#[from] std::io::Error),
-    /// The bank did not answer although nothing was broken any more.
-    #[error("the healed cluster does not answer: {0}")]
+    /// The bank could not be queried although no fault was active.
+    #[error("the cluster does not respond although no fault is active: {0}")]
     Bank(String),
-    /// Somebody wants it to end.
-    #[error("interrupted; there is no verdict")]
+    /// A signal interrupted the run.
+    #[error("the run was interrupted before verification finished")]
     Interrupted,
 }
 
@@ -88,19 +88,20 @@ impl From<tokio_postgres::Error> for FireError {
     }
 }
 
-/// Runs it, on the calling thread, which must live until this returns: the kernel ends the cluster's processes with it.
+/// Runs the test on the calling thread, which must live until this returns: the kernel kills the cluster's processes when that
+/// thread exits.
 pub fn run(wish: &Wish) -> Result<Report, FireError> {
     run_with(wish, Extras::default())
 }
 
-/// The same with extras.
+/// Like `run`, with the optional features in `extras`.
 pub fn run_with(wish: &Wish, extras: Extras) -> Result<Report, FireError> {
     if !wish.sextant.is_file() {
         return Err(FireError::NoSextant { path: wish.sextant.clone() });
     }
     let folder = TempDir::with_prefix("sextant-fire-")?;
     let mut report = Report { seed: wish.seed, ..Report::default() };
-    // Before any thread is started that is to see it.
+    // Mount the disk before starting any thread that must see it.
     let small = folder.path().join("small");
     let disk = match SmallDisk::mount(&small, SMALL_DISK_BYTES) {
         Ok(disk) => Some(disk),
@@ -127,7 +128,7 @@ pub fn run_with(wish: &Wish, extras: Extras) -> Result<Report, FireError> {
             outcome = under_fire(wish, &mut cluster, disk.as_ref(), &mut report) => outcome,
             () = shutdown::signal() => Err(FireError::Interrupted),
         }
-        // Dropping the cluster kills what is left of it.
+        // Dropping the cluster kills its remaining processes.
     });
     runtime.shutdown_background();
     drop(disk);
@@ -137,7 +138,7 @@ pub fn run_with(wish: &Wish, extras: Extras) -> Result<Report, FireError> {
     outcome.map(|()| report)
 }
 
-/// Makes the certificate that all processes share, this one too, and gives its folder.
+/// Creates the certificate that all processes share, including this one, and returns its directory.
 fn certificate(sextant: &Path, folder: &Path) -> std::io::Result<PathBuf> {
     let authority = folder.join("certs");
     for words in [&["init"][..], &["issue", "--name", "all"]] {
@@ -150,12 +151,12 @@ fn certificate(sextant: &Path, folder: &Path) -> std::io::Result<PathBuf> {
     Ok(authority.join("all"))
 }
 
-/// What the processes said is worth more than a clean temporary folder when something was found.
+/// Moves the process logs out of the temporary directory, so that a failed run can be debugged.
 fn keep_logs(folder: &Path) {
     let kept = folder.with_extension("logs");
     match std::fs::rename(folder.join("logs"), &kept) {
         Ok(()) => println!("logs of all processes: {}", kept.display()),
-        Err(error) => println!("the logs are lost: {error}"),
+        Err(error) => println!("cannot save the process logs: {error}"),
     }
 }
 
@@ -183,7 +184,7 @@ async fn under_fire(
         strike(wish, disk.is_some(), &mut storm).await?;
         is_over.set(true);
         let lasted = storm.elapsed();
-        storm.say("no more faults; waiting until all is well");
+        storm.say("fault injection finished; waiting for the cluster to recover");
         storm.calm().await?;
         Ok::<_, FireError>(lasted)
     };
@@ -223,7 +224,7 @@ async fn under_fire(
     Ok(())
 }
 
-/// Faults strike until there was enough of them.
+/// Injects faults until the run's limit is reached.
 async fn strike(wish: &Wish, full_disk: bool, storm: &mut Storm<'_>) -> Result<(), FireError> {
     let mut plan = Plan::new(wish.seed, full_disk);
     let mut first =
@@ -239,7 +240,7 @@ async fn strike(wish: &Wish, full_disk: bool, storm: &mut Storm<'_>) -> Result<(
         if Instant::now() < next {
             continue;
         }
-        // Those of the opening come one by one, each from full health.
+        // The fixed initial faults are injected one at a time, each into a healthy cluster.
         let drawn = match first.peek() {
             Some(_) => {
                 if storm.impaired().is_healthy() {
@@ -258,7 +259,7 @@ async fn strike(wish: &Wish, full_disk: bool, storm: &mut Storm<'_>) -> Result<(
     Ok(())
 }
 
-/// Compares the bank with what its clients know, and the cluster with its invariants.
+/// Checks the bank against the clients' records, and the cluster against its invariants.
 async fn verify(wish: &Wish, storm: &mut Storm<'_>, outcome: &Outcome) -> Result<(), FireError> {
     let ports = storm.cluster.sql_ports();
     let client = bank::connect_within(&ports, START_LIMIT).await;
@@ -275,7 +276,7 @@ async fn verify(wish: &Wish, storm: &mut Storm<'_>, outcome: &Outcome) -> Result
     Ok(())
 }
 
-/// Runs `sextant verify` against the cluster: whether it found nothing wrong, and what it said in one line.
+/// Runs `sextant verify` against the cluster. Returns whether it passed, and a one-line summary of its output.
 fn sextant_verify(sextant: &Path, cluster: &Cluster) -> std::io::Result<(bool, String)> {
     let mut command = Command::new(sextant);
     command.args(["verify", "--output", "json", "--pages", "1000"]);
@@ -291,7 +292,7 @@ fn sextant_verify(sextant: &Path, cluster: &Cluster) -> std::io::Result<(bool, S
         if Instant::now() > deadline {
             child.kill()?;
             child.wait()?;
-            return Ok((false, format!("no end within {VERIFY_LIMIT:?}")));
+            return Ok((false, format!("did not finish within {VERIFY_LIMIT:?}")));
         }
         std::thread::sleep(Duration::from_millis(20));
     };

@@ -1,7 +1,7 @@
-//! Faults strike and end, one tick after the other, and what must hold meanwhile is watched.
+//! Starts and ends faults on a periodic tick, and checks meanwhile that commits continue and processes recover.
 //!
-//! Whoever calls owns the processes: all of them are started on the thread that runs this, since the kernel ends them with
-//! it.
+//! The caller owns the processes. All of them are started on the thread that runs this code, because the kernel kills them when
+//! that thread exits.
 
 use std::io;
 use std::sync::Arc;
@@ -19,30 +19,31 @@ use crate::report::Report;
 use crate::{catch_up, full_disk, replace};
 
 const TICK: Duration = Duration::from_millis(100);
-/// How long commits may stay away although they must go on: far above a lease, an opening and a client's patience together.
+/// The longest tolerated gap in commits while they are expected. It far exceeds the lease, volume recovery and the client timeout
+/// combined.
 const OVERDUE_MAX: Duration = Duration::from_secs(60);
-/// How long until SQL must be answered after a start; ten processes on a busy machine.
+/// How long a cluster may take to accept SQL after starting. It allows for ten processes on a busy machine.
 pub(crate) const START_LIMIT: Duration = Duration::from_secs(60);
-/// How long a process may need until it is like its peers again.
+/// How long a process may take to catch up with its peers.
 const RECOVER_LIMIT: Duration = Duration::from_secs(90);
-/// Between two lines about how it goes.
+/// The interval between progress lines.
 const SAY_EVERY: Duration = Duration::from_secs(10);
 
-/// A fault that lasts.
+/// A fault that is in effect.
 struct Active {
     strike: Strike,
     until: Instant,
 }
 
-/// A fault that is over, and whose victims are not yet like their peers.
+/// A fault that has ended but whose targets have not caught up with their peers.
 struct Recovering {
     strike: Strike,
     since: Instant,
-    /// What the victims must have; known once their peers were asked.
+    /// The log positions that the targets must reach, set at the first poll of their peers.
     target: Option<catch_up::Target>,
 }
 
-/// See the module.
+/// Injects faults into a cluster and tracks its recovery.
 pub struct Storm<'a> {
     pub(crate) cluster: &'a mut Cluster,
     pub(crate) disk: Option<&'a SmallDisk>,
@@ -57,7 +58,7 @@ pub struct Storm<'a> {
 }
 
 impl<'a> Storm<'a> {
-    /// A storm over a cluster that serves; `pace` is its workload's.
+    /// Creates an injector for a running cluster. `pace` has the workload's commit statistics.
     pub fn new(
         cluster: &'a mut Cluster,
         disk: Option<&'a SmallDisk>,
@@ -79,31 +80,31 @@ impl<'a> Storm<'a> {
         }
     }
 
-    /// Time since the storm began.
+    /// Returns the time since fault injection began.
     #[must_use]
     pub fn elapsed(&self) -> Duration {
         self.started.elapsed()
     }
 
-    /// Processes killed so far; everything at once counts as one.
+    /// Returns the number of processes killed so far. Killing all at once counts as one.
     #[must_use]
     pub fn kills(&self) -> u64 {
         self.report.kills + self.report.whole_kills
     }
 
-    /// What is impaired now.
+    /// Returns the processes that are currently impaired.
     #[must_use]
     pub fn impaired(&self) -> &Impaired {
         &self.impaired
     }
 
-    /// Commits have stayed away for too long: nothing more can be learnt by going on.
+    /// Whether commits have stalled for so long that continuing the run is pointless.
     #[must_use]
     pub fn is_stuck(&self) -> bool {
         self.stuck
     }
 
-    /// Lets a fault strike. Those of several steps are over when this returns.
+    /// Injects a fault. A multi-step fault has ended when this returns.
     pub async fn strike(&mut self, drawn: Drawn) -> io::Result<()> {
         let Drawn { strike, lasts } = drawn;
         self.report.fault(strike.kind());
@@ -142,7 +143,7 @@ impl<'a> Storm<'a> {
         Ok(())
     }
 
-    /// Kills every process, and starts all again.
+    /// Kills all processes and restarts them after `pause`.
     pub async fn kill_everything(&mut self, pause: Duration) -> io::Result<()> {
         self.pace.expect_commits(false);
         self.cluster.kill_all();
@@ -150,14 +151,14 @@ impl<'a> Storm<'a> {
         sleep(pause).await;
         self.cluster.start_all()?;
         self.wait_for_sql().await?;
-        // Whoever was behind is behind still.
+        // A node that lagged before the kill still lags, so all nodes must catch up.
         let strike = Strike::KillNodes((0..NODES).collect());
         strike.impair(&mut self.impaired, true);
         self.recovering.push(Recovering { strike, since: Instant::now(), target: None });
         Ok(())
     }
 
-    /// Ends what is due, looks after the processes, and waits a little.
+    /// Ends expired faults, restarts processes that have exited, and sleeps for one tick.
     pub async fn tick(&mut self) -> io::Result<()> {
         let now = Instant::now();
         let (over, active) =
@@ -181,7 +182,7 @@ impl<'a> Storm<'a> {
         Ok(())
     }
 
-    /// Ends every fault and waits until everybody is well.
+    /// Ends all faults and waits until every process has recovered.
     pub async fn calm(&mut self) -> io::Result<()> {
         let now = Instant::now();
         self.active.iter_mut().for_each(|active| active.until = now);
@@ -201,12 +202,12 @@ impl<'a> Storm<'a> {
         }
     }
 
-    /// A line about how it goes.
+    /// Prints a progress line.
     pub(crate) fn say(&self, what: &str) {
         println!("{:>7.1} s  {what}", self.started.elapsed().as_secs_f64());
     }
 
-    /// Waits until the writer answers SQL, starting it again when it ends; a finding when it takes too long.
+    /// Waits until the writer accepts connections, restarting it if it exits. Records a failure on timeout.
     pub(crate) async fn wait_for_sql(&mut self) -> io::Result<()> {
         let deadline = Instant::now() + START_LIMIT;
         while Instant::now() < deadline {
@@ -243,8 +244,8 @@ impl<'a> Storm<'a> {
         Ok(())
     }
 
-    /// Starts again what ended by itself. A storage node or a member never does; an engine may give up, and is then
-    /// started again by whoever runs it.
+    /// Restarts processes that exited by themselves. That is a failure for a storage node or metadata member; an engine may exit
+    /// and rely on its supervisor to restart it.
     fn look_after_processes(&mut self) -> io::Result<()> {
         let storage_and_meta = self.cluster.nodes.iter_mut().chain(&mut self.cluster.meta);
         for role in storage_and_meta {
@@ -273,7 +274,7 @@ impl<'a> Storm<'a> {
         Ok(())
     }
 
-    /// Looks which victims are like their peers again.
+    /// Marks the fault targets that have caught up with their peers as healthy.
     async fn recover(&mut self) {
         for mut one in std::mem::take(&mut self.recovering) {
             if self.is_well(&one.strike, &mut one.target).await {
@@ -282,7 +283,7 @@ impl<'a> Storm<'a> {
             } else if one.since.elapsed() > RECOVER_LIMIT {
                 one.strike.impair(&mut self.impaired, false);
                 self.report.finding(format!(
-                    "{RECOVER_LIMIT:?} after \"{}\" its victims are not as before",
+                    "{RECOVER_LIMIT:?} after \"{}\" the affected processes have not recovered",
                     one.strike
                 ));
             } else {
@@ -295,7 +296,7 @@ impl<'a> Storm<'a> {
         match strike {
             Strike::KillNodes(victims) => catch_up::done(self.cluster, victims, target).await,
             Strike::PauseNode(victim) => catch_up::done(self.cluster, &[*victim], target).await,
-            // A flipped bit must have ended the connection that it went over.
+            // The receiver must have closed every connection that had a flipped bit.
             Strike::NodeLink(victim, _) => {
                 self.cluster.node_links[*victim].tainted() == 0
                     && catch_up::done(self.cluster, &[*victim], target).await

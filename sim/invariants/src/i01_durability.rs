@@ -1,19 +1,19 @@
-//! I1, durability: an acknowledged commit is readable after any recovery while at least three of six copies of each
-//! protection group are intact. Source: P17 section 2.1, P18 section 2.4. Three checks: an opening keeps everything
-//! acknowledged; what is declared durable stands on a write quorum of disks; a copy that starts again has what it had
-//! acknowledged.
+//! I1, durability: an acknowledged commit is readable after any recovery, provided that at least three of six copies of each
+//! protection group are intact. Source: P17 section 2.1, P18 section 2.4. There are three checks: recovery preserves all
+//! acknowledged commits; log that is declared durable is on a write quorum of disks; and a restarted copy still has everything
+//! that it acknowledged.
 
 use sextant_redo::{Lsn, PgId, SegmentKind, VolumeEpoch};
 
 use crate::model::Model;
 use crate::{Checked, check};
 
-/// Copies that make a write quorum.
+/// The number of copies in a write quorum.
 const WRITE_QUORUM: usize = 4;
-/// Full copies that do, where the others are tails.
+/// The number of full segments that form a write quorum when the other copies are tail segments.
 const FULL_QUORUM: usize = 3;
 
-/// An opening under `epoch` came through and found `vdl`.
+/// Checks that recovery under `epoch`, which found `vdl`, lost no acknowledged commit.
 pub fn opening_keeps_commits(model: &Model, epoch: VolumeEpoch, vdl: Lsn) -> Checked {
     let lost = model.commits.iter().rev().find(|((lsn, _), commit)| {
         commit.acked && commit.epoch < epoch && *lsn > vdl && model.is_live(commit.epoch, *lsn, epoch)
@@ -23,8 +23,8 @@ pub fn opening_keeps_commits(model: &Model, epoch: VolumeEpoch, vdl: Lsn) -> Che
     })
 }
 
-/// A writer of `epoch` declares everything at or below `vdl` durable. `copies` are the kinds of a group's six members and the
-/// SCLs on their disks.
+/// Checks that the log up to `vdl`, which the writer of `epoch` declares durable, is on a write quorum. `copies` has the kind and
+/// on-disk SCL of each of the group's six members.
 pub fn durable_on_a_quorum(
     model: &Model,
     epoch: VolumeEpoch,
@@ -40,7 +40,7 @@ pub fn durable_on_a_quorum(
     })
 }
 
-/// Four of any kind, or where there are tails the three full ones.
+/// Whether any four copies have reached `last`, or all three full segments of a group that has tail segments.
 fn is_write_quorum(copies: &[(SegmentKind, Lsn)], last: Lsn) -> bool {
     let have = copies.iter().filter(|(_, scl)| *scl >= last);
     let full = have.clone().filter(|(kind, _)| kind.is_full()).count();
@@ -48,13 +48,14 @@ fn is_write_quorum(copies: &[(SegmentKind, Lsn)], last: Lsn) -> bool {
     have.count() >= WRITE_QUORUM || (tails && full >= FULL_QUORUM)
 }
 
-/// A copy has started again; `lost` tells what it had acknowledged and has no more.
+/// Checks that a restarted copy still has everything that it acknowledged. `lost` describes what is missing, if anything.
 pub fn copy_keeps_its_word(node: usize, lost: Option<&String>) -> Checked {
     check("I1", lost.is_none(), || format!("node {node} lost what it had acknowledged: {lost:?}"))
 }
 
-/// The writer had called everything up to `vdl` durable before the copies of a group were asked; they stand at `copies`, as
-/// many as answered, and `next` is the first record above the highest SCL that could be a write quorum's.
+/// Checks that every record up to `vdl` is on a write quorum. The writer reported `vdl` before the copies were polled. `copies`
+/// has the SCLs of those that responded, and `next` is the first record above the highest SCL that a write quorum could have
+/// reached.
 pub fn nothing_durable_is_rare(pg: PgId, vdl: Lsn, next: Option<Lsn>, copies: &[Lsn]) -> Checked {
     check("I1", next.is_none_or(|next| next > vdl), || {
         format!(

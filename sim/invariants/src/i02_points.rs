@@ -1,8 +1,8 @@
-//! I2, monotone points: VCL and VDL never regress inside an epoch, VDL is at most VCL and a consistency point; a commit
-//! is acknowledged only when its LSN is at or below the VDL. A copy's SCL goes back only where a truncation list tells it
-//! to. Source: P17 section 4.2.1, P18 section 2.3.
+//! I2, monotonic LSNs: VCL and VDL never decrease within an epoch, and the VDL is a consistency point at or below the VCL. A
+//! commit is acknowledged only when its LSN is at or below the VDL. A copy's SCL decreases only because of a truncation range.
+//! Source: P17 section 4.2.1, P18 section 2.3.
 //!
-//! On a live cluster: [`copy_advances`] over two answers of one copy to `Status`.
+//! On a live cluster, [`copy_advances`] compares two `Status` responses of one copy.
 
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{Lsn, NodeId, VolumeEpoch};
@@ -10,7 +10,7 @@ use sextant_redo::{Lsn, NodeId, VolumeEpoch};
 use crate::model::Model;
 use crate::{Checked, check};
 
-/// The points of one writer.
+/// The VCL and VDL of one writer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Points {
     /// Volume complete LSN.
@@ -19,7 +19,7 @@ pub struct Points {
     pub vdl: Lsn,
 }
 
-/// The points have moved.
+/// Checks that VCL and VDL have not decreased, and that the VDL is a consistency point at or below the VCL.
 pub fn points_advance(model: &Model, epoch: VolumeEpoch, before: Points, now: Points) -> Checked {
     check("I2", now.vcl >= before.vcl && now.vdl >= before.vdl && now.vdl <= now.vcl, || {
         format!("the points of {epoch:?} went from {before:?} to {now:?}")
@@ -29,12 +29,12 @@ pub fn points_advance(model: &Model, epoch: VolumeEpoch, before: Points, now: Po
     })
 }
 
-/// A client hears that the commit at `cpl` is durable.
+/// Checks that the commit at `cpl`, which is being acknowledged, is at or below the VDL.
 pub fn ack_below_vdl(epoch: VolumeEpoch, cpl: Lsn, points: Points) -> Checked {
     check("I2", cpl <= points.vdl, || format!("{epoch:?} acknowledged {cpl} at {points:?}"))
 }
 
-/// The copy on `node` was asked twice, and answered `before` first.
+/// Checks that the copy on `node` has not regressed between two status responses, except by truncation.
 pub fn copy_advances(node: NodeId, before: &SegmentState, now: &SegmentState) -> Checked {
     let kept = now.epochs.volume >= before.epochs.volume
         && now.epochs.membership >= before.epochs.membership

@@ -1,7 +1,7 @@
-//! I3, fencing: one writing epoch per volume; nothing in a truncated range is ever visible. Source: P18 section 2.4,
-//! "changes the locks on the door". That nothing void is visible is seen by every page read (I4).
+//! I3, fencing: only one epoch can write to a volume, and nothing in a truncated range is ever visible. Source: P18 section 2.4,
+//! "changes the locks on the door". The page read check (I4) verifies that truncated records are invisible.
 //!
-//! On a live cluster: [`copies_know_one_opening`] over the answers of a group's copies to `Status`.
+//! On a live cluster, [`copies_know_one_opening`] checks the `Status` responses of a group's copies.
 
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{Lsn, NodeId, VolumeEpoch};
@@ -9,14 +9,14 @@ use sextant_redo::{Lsn, NodeId, VolumeEpoch};
 use crate::model::Model;
 use crate::{Checked, check};
 
-/// A writer of `epoch` acknowledges `cpl`: no later opening has declared it void.
+/// Checks that no later recovery has truncated `cpl`, which the writer of `epoch` is acknowledging.
 pub fn ack_is_not_void(model: &Model, epoch: VolumeEpoch, cpl: Lsn) -> Checked {
     let voided = model.openings.iter().find(|o| o.epoch > epoch && cpl > o.vdl);
     check("I3", voided.is_none(), || format!("{epoch:?} acknowledged {cpl}, which is void since {voided:?}"))
 }
 
-/// A writer of `epoch` has allocated LSNs from `first` to `cpl`: above its own truncation range, and inside the range of
-/// every later opening.
+/// Checks that the LSNs from `first` to `cpl`, allocated by the writer of `epoch`, are above its own truncation range and within
+/// the range of every later recovery.
 pub fn allocation_is_disjoint(model: &Model, epoch: VolumeEpoch, first: Lsn, cpl: Lsn) -> Checked {
     let wrong = model.openings.iter().find(|o| if o.epoch <= epoch { first <= o.base } else { cpl > o.base });
     check("I3", wrong.is_none(), || {
@@ -24,7 +24,7 @@ pub fn allocation_is_disjoint(model: &Model, epoch: VolumeEpoch, first: Lsn, cpl
     })
 }
 
-/// An opening came through whose range ends at `base`: nothing older lies above it.
+/// Checks that no older writer allocated an LSN above `base`, the end of the truncation range of `epoch`.
 pub fn range_covers_all(model: &Model, epoch: VolumeEpoch, base: Lsn) -> Checked {
     let above =
         model.commits.range((Lsn(base.0 + 1), VolumeEpoch(0))..).find(|(_, commit)| commit.epoch < epoch);
@@ -35,8 +35,8 @@ pub fn range_covers_all(model: &Model, epoch: VolumeEpoch, base: Lsn) -> Checked
     })
 }
 
-/// The copies of a group, asked at about the same time; afterwards the metadata service said that it had granted epochs
-/// up to `granted`. None is ahead of that, and two that know the range of one opening know one list.
+/// Checks that no copy's epoch exceeds `granted`, and that copies with the same latest truncation range have identical truncation
+/// lists. The copies were polled at about the same time, and `granted` was read from the metadata service afterwards.
 pub fn copies_know_one_opening(granted: VolumeEpoch, copies: &[(NodeId, SegmentState)]) -> Checked {
     for (node, copy) in copies {
         let epochs = || copy.truncations.iter().map(|range| range.epoch);

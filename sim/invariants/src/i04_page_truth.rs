@@ -1,13 +1,13 @@
-//! I4, page truth: a page at an LSN is exactly the records at or below that LSN, in order, on a zero page. Source: P17
-//! section 3.2, "the log is the database".
+//! I4, page contents: a page at an LSN equals a zero page with exactly the records at or below that LSN applied in order. Source:
+//! P17 section 3.2, "the log is the database".
 
 use sextant_redo::{Lsn, Page, PageId, VolumeEpoch, page};
 
 use crate::model::Model;
 use crate::{Checked, check};
 
-/// A reader of epoch `reader` asked for the newest image of `id` when the first point of `span` was durable, and was given `image`
-/// when the second one was.
+/// Checks a read of the latest version of page `id` by a reader of epoch `reader`. `span` has the VDL at the time of the request
+/// and of the response; `image` must have been current at some point in between.
 pub fn page_is_of_its_time(
     model: &Model,
     reader: VolumeEpoch,
@@ -22,7 +22,7 @@ pub fn page_is_of_its_time(
     page_is_its_records(model, reader, id, image.lsn(), image)
 }
 
-/// A reader of epoch `reader` was given `image` for `id` at `read_point`.
+/// Checks that `image`, returned to a reader of epoch `reader`, matches the records of page `id` up to `read_point`.
 pub fn page_is_its_records(
     model: &Model,
     reader: VolumeEpoch,

@@ -1,22 +1,22 @@
-//! I5, convergence: once everything is healed, all copies reach equal SCLs and byte-equal pages. Source: P17 section
-//! 3.3 (gossip fills holes); the writer brings a copy up to date when it joins it.
+//! I5, convergence: after all faults have ended, all copies reach equal SCLs and identical pages. Source: P17 section 3.3 (gossip
+//! fills holes); the writer also brings a copy up to date when it connects to it.
 //!
-//! On a live cluster at rest: [`copies_are_equal`] over the answers of a group's copies to `Status`, and
-//! [`pages_are_equal`] over one page as every copy serves it at one read point.
+//! On an idle live cluster, [`copies_are_equal`] checks the `Status` responses of a group's copies, and [`pages_are_equal`]
+//! compares one page from every copy at the same read point.
 
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{Lsn, NodeId, PageId, PgId};
 
 use crate::{Checked, check};
 
-/// The copies of a group whose last record is `last`.
+/// Checks that every copy's SCL equals `last`, the group's last record.
 pub fn copies_are_complete(pg: PgId, last: Lsn, scls: &[Lsn]) -> Checked {
     check("I5", scls.iter().all(|scl| *scl == last), || {
         format!("{pg:?} ends at {last}, but after healing its copies stand at {scls:?}")
     })
 }
 
-/// The copies of a group at rest: equal epochs, equal SCLs without a hole, equal truncation lists.
+/// Checks that the copies of an idle group have equal epochs, SCLs and truncation lists, and no gaps in their logs.
 pub fn copies_are_equal(pg: PgId, copies: &[(NodeId, SegmentState)]) -> Checked {
     let Some((first, model)) = copies.first() else { return Ok(()) };
     for (node, copy) in copies {
@@ -31,7 +31,7 @@ pub fn copies_are_equal(pg: PgId, copies: &[(NodeId, SegmentState)]) -> Checked 
     Ok(())
 }
 
-/// A while after a copy of the group was complete to `best`, the copy on `node` is complete to `scl`.
+/// Checks that the copy on `node` has reached `best`, an SCL that another copy reported some time earlier.
 pub fn copy_has_caught_up(pg: PgId, node: NodeId, best: Lsn, scl: Lsn) -> Checked {
     check("I5", scl >= best, || {
         format!(
@@ -40,7 +40,7 @@ pub fn copy_has_caught_up(pg: PgId, node: NodeId, best: Lsn, scl: Lsn) -> Checke
     })
 }
 
-/// Page `id` at one read point, as each node has it.
+/// Checks that all nodes return identical bytes for page `id` at one read point.
 pub fn pages_are_equal<B: AsRef<[u8]>>(id: PageId, read_point: Lsn, images: &[(NodeId, B)]) -> Checked {
     let Some((first, model)) = images.first() else { return Ok(()) };
     let other = images.iter().find(|(_, image)| image.as_ref() != model.as_ref()).map(|(node, _)| *node);

@@ -1,11 +1,11 @@
-//! I8, membership: one member set per membership epoch; old and new quorum both hold during a change. Source: P18
-//! section 4.1, protocol.md "Membership change".
+//! I8, membership: each membership epoch has one member set, and both the old and the new quorum apply during a change. Source:
+//! P18 section 4.1, protocol.md "Membership change".
 //!
-//! Quorums are monotone, so whether two of them always meet is decided by one question per subset of the nodes: does the
-//! subset satisfy one, and the rest the other? A group and its successors are ten nodes at most, so all are tried.
+//! Quorums are monotone, so two quorums always intersect unless some subset of the nodes satisfies one while the remaining nodes
+//! satisfy the other. A group with its replacements has at most ten nodes, so the check tries every subset.
 //!
-//! On a live cluster: [`is_sound`] over the metadata service's view, [`step_is_sound`] over two views in order,
-//! [`copy_is_not_ahead`] over a copy's answer to `Status`.
+//! On a live cluster, [`is_sound`] checks the metadata service's view, [`step_is_sound`] two consecutive views, and
+//! [`copy_is_not_ahead`] a copy's `Status` response.
 
 use std::collections::BTreeSet;
 
@@ -19,18 +19,18 @@ use crate::{Checked, check};
 /// A group's members under one membership epoch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Membership {
-    /// Which group.
+    /// The protection group.
     pub pg: PgId,
-    /// Since when.
+    /// The membership epoch.
     pub epoch: MembershipEpoch,
-    /// Nodes with their zones; the quorums name them by their place here.
+    /// The member nodes and their zones. The quorums refer to members by index in this list.
     pub members: Vec<(NodeId, AzId)>,
-    /// Which of them are enough.
+    /// The group's read and write quorums.
     pub quorums: QuorumSet,
 }
 
 impl Membership {
-    /// As the metadata service says.
+    /// Builds the membership from the metadata service's description of the group.
     #[must_use]
     pub fn of(info: &PgInfo) -> Membership {
         let place = |node| info.members.iter().position(|member| member.node == node);
@@ -52,7 +52,7 @@ impl Membership {
     }
 }
 
-/// Two sets of nodes that satisfy one quorum each and have no node in common.
+/// Finds two disjoint sets of nodes that each satisfy one of the two quorums.
 fn apart(
     (a, one): (&Membership, &Quorum),
     (b, other): (&Membership, &Quorum),
@@ -67,14 +67,14 @@ fn apart(
     })
 }
 
-/// A group as it is: distinct nodes; two write quorums meet, and so do a write and a read quorum; without any one zone
-/// it can be written, without a zone and one more node it can be read.
+/// Checks that the group's nodes are distinct, and that every write quorum intersects every write and read quorum. The group must
+/// also stay writable without any one zone, and readable without a zone and one more node.
 pub fn is_sound(group: &Membership) -> Checked {
     let nodes = group.nodes();
     check("I8", nodes.len() == group.members.len(), || format!("a node is a member twice: {group:?}"))?;
     for quorum in [&group.quorums.write, &group.quorums.read] {
         let apart = apart((group, &group.quorums.write), (group, quorum));
-        check("I8", apart.is_none(), || format!("quorums of {group:?} that do not meet: {apart:?}"))?;
+        check("I8", apart.is_none(), || format!("quorums of {group:?} that do not intersect: {apart:?}"))?;
     }
     let zones: BTreeSet<AzId> = group.members.iter().map(|(_, az)| *az).collect();
     for zone in zones {
@@ -94,9 +94,9 @@ pub fn is_sound(group: &Membership) -> Checked {
     Ok(())
 }
 
-/// A group at two moments in order. In one epoch it is the same; from one epoch to the next every two write quorums
-/// meet. That is what fencing rests on: an opening waits for a write quorum, so from then on a writer that still counts
-/// on the members of the epoch before, or already on those of the next, completes nothing.
+/// Checks two successive views of a group: they must be equal within an epoch, and the write quorums of consecutive epochs must
+/// intersect. Fencing depends on this. Recovery waits for a write quorum, so afterwards an old writer cannot complete a write with
+/// the members of the previous or the next epoch.
 pub fn step_is_sound(before: &Membership, now: &Membership) -> Checked {
     check("I8", before.pg == now.pg && before.epoch <= now.epoch, || {
         format!("the membership went back from {before:?} to {now:?}")
@@ -111,11 +111,12 @@ pub fn step_is_sound(before: &Membership, now: &Membership) -> Checked {
     }
     let apart = apart((before, &before.quorums.write), (now, &now.quorums.write));
     check("I8", apart.is_none(), || {
-        format!("write quorums before and after a step that do not meet: {apart:?} of {before:?} and {now:?}")
+        format!("write quorums before and after a membership change do not intersect: {apart:?} of {before:?} and {now:?}")
     })
 }
 
-/// The copy on `node` has answered; afterwards the metadata service said that its group is `group`.
+/// Checks that the copy on `node` has no higher membership epoch than `group`, which was read from the metadata service after the
+/// copy responded.
 pub fn copy_is_not_ahead(group: &Membership, node: NodeId, copy: &SegmentState) -> Checked {
     check("I8", copy.epochs.membership <= group.epoch, || {
         format!("the copy on node {node} is of a membership that was never decided: {copy:?}, {group:?}")
@@ -130,7 +131,7 @@ mod tests {
         Quorum::AtLeast { needed, of: of.into_iter().collect() }
     }
 
-    /// Two nodes in each of three zones, then successors in the zone of the sixth.
+    /// Returns a group with two nodes in each of three zones. Further nodes are replacements in the sixth node's zone.
     fn group(epoch: u64, nodes: &[u64], quorums: QuorumSet) -> Membership {
         let az = |n: usize| AzId((n / 2).min(2) as u16);
         let members = nodes.iter().enumerate().map(|(n, node)| (NodeId(*node), az(n))).collect();

@@ -1,30 +1,32 @@
-//! I9, garbage: nothing that an open instance may still read is collected, and a read at or above the floor is never
-//! refused for good. Source: P18 section 3.4 (PGMRPL). A tail gives up no log that a full segment of its group lacks:
-//! decision 23.
+//! I9, garbage collection: nothing that an open instance may still read is collected, and a read at or above the minimum read
+//! point is never permanently rejected. Source: P18 section 3.4 (PGMRPL). A tail segment discards no log that a full segment of
+//! its group lacks (decision 23).
 
 use sextant_redo::wire::{SegmentError, SegmentState};
 use sextant_redo::{Lsn, NodeId, SegmentKind};
 
 use crate::{Checked, check};
 
-/// A copy has refused a read of the current writer at `read_point`, whose floor is `floor`. Another copy or a later
-/// moment must be able to serve it, unless it is below the floor; "too old" and "bad request" never pass.
+/// Checks that a copy's rejection of the current writer's read at `read_point` is transient, so that another copy or a retry can
+/// serve it. `BadRequest` is never allowed, and `ReadPointTooOld` only below `floor`, the minimum read point.
 pub fn refusal_passes(read_point: Lsn, floor: Lsn, error: &SegmentError) -> Checked {
     let too_old = matches!(error, SegmentError::ReadPointTooOld { .. }) && read_point >= floor;
     let for_good = too_old || matches!(error, SegmentError::BadRequest { .. });
     check("I9", !for_good, || {
-        format!("a read at {read_point} was refused for good, while the floor is {floor}: {error}")
+        format!("a read at {read_point} was permanently rejected, although the minimum read point is {floor}: {error}")
     })
 }
 
-/// The copy on `node`, of the current opening, collects below `pgmrpl`; its writer still reads at `oldest`.
+/// Checks that the garbage collection limit `pgmrpl` of a current-epoch copy is not above `oldest`, its writer's oldest read
+/// point.
 pub fn floor_spares_readers(node: NodeId, pgmrpl: Lsn, oldest: Lsn) -> Checked {
     check("I9", pgmrpl <= oldest, || {
         format!("the copy on node {node} collects below {pgmrpl}, and is still read at {oldest}")
     })
 }
 
-/// The copies of a group, of which `kinds` says what they keep: without successors, which have nothing yet.
+/// Checks that no tail segment has discarded log that a full segment still lacks. `kinds` gives each member's kind and omits
+/// replacement copies, which are still empty.
 pub fn tails_spare_full_segments(
     kinds: &[(NodeId, SegmentKind)],
     copies: &[(NodeId, SegmentState)],

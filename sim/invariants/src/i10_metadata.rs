@@ -1,22 +1,22 @@
-//! I10, metadata: linearizable, and `apply` is pure and equal on all replicas. Source: P18 section 2.4 (volume epoch),
-//! meta/src/state.rs.
+//! I10, metadata: the service is linearizable, and `apply` is pure and has the same result on all replicas. Source: P18 section
+//! 2.4 (volume epoch), meta/src/state.rs.
 //!
-//! What is linearized is the volume's epoch: a register that each grant raises. Answers tell it, so in real time it never
-//! goes back: a client that asks after an answer was heard is told at least that epoch, or granted a higher one.
+//! The linearized value is the volume epoch, a register that each grant increments. Responses reveal it, and it never decreases in
+//! real time: a request sent after a response was received must report at least that epoch, or be granted a higher one.
 //!
-//! On a live cluster: [`is_linearizable`] over what clients asked and heard, on one clock.
+//! On a live cluster, [`is_linearizable`] checks the clients' requests and responses, timed by one clock.
 
 use sextant_redo::VolumeEpoch;
 
 use crate::time::Time;
 use crate::{Checked, check};
 
-/// What an answer says of the volume's epoch.
+/// The volume epoch that a response reveals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Said {
-    /// Granted to the client that asked: no other had it before.
+    /// The epoch was newly granted to the requesting client.
     Granted(VolumeEpoch),
-    /// The current one: a renewal came through under it, or a request of an older one was refused.
+    /// The epoch is current: a lease renewal succeeded under it, or a request with an older epoch was rejected.
     Current(VolumeEpoch),
 }
 
@@ -28,18 +28,18 @@ impl Said {
     }
 }
 
-/// A request and its answer, as the client saw them.
+/// A request and its response, as the client observed them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Asked {
-    /// When the request left.
+    /// When the request was sent.
     pub sent: Time,
-    /// When the answer came.
+    /// When the response arrived.
     pub answered: Time,
-    /// What it says.
+    /// The epoch that the response reveals.
     pub said: Said,
 }
 
-/// `new` was answered after all of `before`.
+/// Checks that `new` is consistent with the operations in `before`, which all completed earlier.
 pub fn fits(before: &[Asked], new: &Asked) -> Checked {
     let epoch = new.said.epoch();
     let against = before.iter().find(|known| {
@@ -53,12 +53,12 @@ pub fn fits(before: &[Asked], new: &Asked) -> Checked {
     check("I10", against.is_none(), || format!("{new:?} does not fit {against:?}, which was answered before"))
 }
 
-/// A whole history, in the order of the answers.
+/// Checks a whole history, which must be sorted by response time.
 pub fn is_linearizable(history: &[Asked]) -> Checked {
     history.iter().enumerate().try_for_each(|(n, asked)| fits(&history[..n], asked))
 }
 
-/// Two replicas have applied the same log.
+/// Checks that two replicas that applied the same log have equal state.
 pub fn replicas_are_equal(equal: bool) -> Checked {
     check("I10", equal, || "two replicas that applied the same log differ".to_owned())
 }

@@ -1,28 +1,28 @@
-//! I11, liveness: after healing, commits go on and copies converge within the deadlines; queues are bounded throughout.
+//! I11, liveness: after the faults end, commits resume and copies converge within the deadlines. Queues are bounded at all times.
 //! Source: docs/testing.md.
 
 use crate::time::{SECOND, Time};
 use crate::{Checked, check};
 
-/// From healing to a commit, and from there to the next one until one is new: those that wait come first, and where memory is short they
-/// take their time.
+/// The time allowed from the end of the faults to a commit, and between commits until a newly started one completes. Queued
+/// commits complete first, and they are slow when memory is short.
 pub const COMMIT_DEADLINE: Time = 5 * SECOND;
-/// From healing to equal copies.
+/// The time allowed from the end of the faults until all copies are equal.
 pub const CONVERGE_DEADLINE: Time = 60 * SECOND;
-/// Requests that may wait at a node, or at a writer.
+/// The maximum number of requests that may be queued at a node or a writer.
 pub const QUEUE_MAX: usize = 5_000;
 
-/// Healing was so long ago; `done` tells whether it was reached.
+/// Checks that `what` is either `done` or still within its deadline. `since` is the time since the faults ended.
 pub fn in_time(what: &str, done: bool, since: Time, deadline: Time) -> Checked {
     check("I11", done || since <= deadline, || format!("{what}: not reached after {} ms", since / 1000))
 }
 
-/// A node has ended itself because of `why`, which no fault explains.
+/// Checks that a node has not exited for a reason (`why`) that no injected fault explains.
 pub fn nodes_run(node: usize, why: Option<&String>) -> Checked {
-    check("I11", why.is_none(), || format!("node {node} has ended itself: {why:?}"))
+    check("I11", why.is_none(), || format!("node {node} exited unexpectedly: {why:?}"))
 }
 
-/// So much waits somewhere.
+/// Checks that a queue's length does not exceed the limit.
 pub fn queues_are_bounded(whose: &str, length: usize) -> Checked {
     check("I11", length <= QUEUE_MAX, || format!("{length} requests wait at {whose}"))
 }

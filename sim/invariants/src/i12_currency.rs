@@ -1,9 +1,10 @@
-//! I12, currency: what a writer reads while its lease runs, or once storage has confirmed its epoch, is the newest state: no
-//! newer writer had acknowledged anything by then. Source: Gray and Cheriton 1989 (leases); P18 section 2.4 (volume epochs).
+//! I12, read freshness: a writer reads the latest state while its lease is valid, or once storage has confirmed its epoch. That
+//! is, no newer writer has acknowledged a commit by then. Source: Gray and Cheriton 1989 (leases); P18 section 2.4 (volume
+//! epochs).
 //!
-//! A lease rests on clocks that run alike, so it proves nothing once one has leapt or stood still; a confirmation does. Nor does
-//! it where the newer writer is an instance of the same name: that one is granted the volume at once, for it takes the place of
-//! a process that has ended.
+//! A lease assumes that clocks run at the same rate, so it proves nothing after a clock has jumped or stopped; a confirmation from
+//! storage still does. A lease also proves nothing against a newer writer with the same instance name, which is granted the volume
+//! immediately because it is assumed to replace a process that has exited.
 
 use sextant_redo::VolumeEpoch;
 
@@ -13,24 +14,24 @@ use crate::{Checked, check};
 /// A writer's first acknowledgement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FirstAck {
-    /// Its epoch.
+    /// The writer's volume epoch.
     pub epoch: VolumeEpoch,
-    /// Which instance it is.
+    /// The index of the writer's instance.
     pub instance: usize,
-    /// When.
+    /// The time of the acknowledgement.
     pub at: Time,
 }
 
-/// What a writer goes by when it takes its own state for the newest.
+/// The evidence on which a writer assumes that its state is the latest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Proof {
-    /// The lease of this instance ran.
+    /// The lease of the instance with this index was valid.
     Lease(usize),
     /// Storage has confirmed the epoch.
     Storage,
 }
 
-/// A statement that came at `since` to a writer of `epoch` reads that writer's state.
+/// Checks that no newer writer acknowledged a commit before `since`, when a statement arrived at the writer of `epoch`.
 pub fn state_is_newest(acks: &[FirstAck], epoch: VolumeEpoch, since: Time, proof: Proof) -> Checked {
     let counts = |ack: &&FirstAck| match proof {
         Proof::Lease(instance) => ack.instance != instance,

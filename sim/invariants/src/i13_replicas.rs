@@ -1,12 +1,13 @@
-//! I13, replicas: each page in a replica's cache is exactly the log up to the last mini-transaction that the replica applied, and that
-//! one was durable. So a statement there sees whole mini-transactions, none of which a failover takes back. Source: P18 section 3.4.
+//! I13, replicas: each page in a replica's cache reflects exactly the log up to the last mini-transaction that the replica
+//! applied, and that mini-transaction was durable. A statement on a replica therefore sees only complete mini-transactions, which
+//! no failover can undo. Source: P18 section 3.4.
 
 use sextant_redo::{ApplyError, Lsn, Page, PageId, VolumeEpoch, page};
 
 use crate::model::Model;
 use crate::{Checked, check};
 
-/// A replica of a writer of epoch `writer` has applied log up to `applied`, and holds `image` for `id`.
+/// Checks that a replica's cached `image` of page `id` matches the log of epoch `writer` up to `applied`.
 pub fn cached_page_is_its_log(
     model: &Model,
     writer: VolumeEpoch,
@@ -23,17 +24,17 @@ pub fn cached_page_is_its_log(
     })
 }
 
-/// A writer of epoch `writer` told a replica that everything up to `vdl` is durable; the replica had heard `before`.
+/// Checks that the `vdl` that a writer sent to a replica is a consistency point and not below `before`, the previous one.
 pub fn told_what_is_durable(model: &Model, writer: VolumeEpoch, before: Lsn, vdl: Lsn) -> Checked {
-    check("I13", vdl >= before, || format!("a replica of {writer:?} heard {before}, and then {vdl}"))?;
+    check("I13", vdl >= before, || format!("a replica of {writer:?} received VDL {before}, and then the lower VDL {vdl}"))?;
     check("I13", model.is_consistency_point(vdl, writer), || {
-        format!("a replica of {writer:?} heard {vdl}, inside a mini-transaction or in a void range")
+        format!("a replica of {writer:?} received VDL {vdl}, inside a mini-transaction or in a truncated range")
     })
 }
 
-/// A record did not fit a cached page.
+/// Reports a violation for a record that could not be applied to a cached page.
 pub fn log_fits(id: PageId, error: &ApplyError) -> Checked {
-    check("I13", false, || format!("the log does not fit {id:?} in a replica's cache: {error}"))
+    check("I13", false, || format!("cannot apply the log to {id:?} in a replica's cache: {error}"))
 }
 
 #[cfg(test)]

@@ -1,12 +1,13 @@
-//! I14, history: a page as of any point that the archive keeps, made of the archive alone, is exactly the records at or below that point.
-//! Source: backup and restore are worth what they bring back.
+//! I14, archive: a page rebuilt from the archive alone, as of any retained LSN, reflects exactly the records at or below that LSN.
+//! Backup and restore depend on this.
 
 use sextant_redo::{Lsn, Page, PageId, VolumeEpoch, page};
 
 use crate::model::Model;
 use crate::{Checked, check};
 
-/// The archive gave `image` for `id` as of `point`. A branch's pages that it had not written by then are its origin's, given as `origin`.
+/// Checks the `image` that the archive returned for page `id` as of `point`. If a branch had not written the page by then, the
+/// image must equal its origin's page, `origin`.
 pub fn page_was_so(
     model: &Model,
     reader: VolumeEpoch,
@@ -25,16 +26,16 @@ pub fn page_was_so(
     })
 }
 
-/// The archive should have the page as of `point`.
+/// Checks that reading the page from the archive as of `point` did not fail.
 pub fn point_is_there(id: PageId, point: Lsn, error: Option<&dyn std::fmt::Display>) -> Checked {
     check("I14", error.is_none(), || {
         format!("{id:?} as of {point} is lost: {}", error.map_or_else(String::new, ToString::to_string))
     })
 }
 
-/// A keeper makes list `number` of a group. Its last one did not count, for there was list `newest` by then: it must go on from that.
+/// Checks that an archiver whose previous list lost to list `newest` continues from there: its next list `number` must be higher.
 pub fn keeper_goes_on_from_the_newest(number: u64, newest: u64) -> Checked {
     check("I14", number > newest, || {
-        format!("a keeper goes on with list {number}, though its last one came when there was list {newest}")
+        format!("an archiver writes list {number}, although list {newest} already existed at its previous attempt")
     })
 }

@@ -1,19 +1,20 @@
-//! I16, regions: a volume that follows another one logs nothing but that one's live records, and wherever it is opened it has the pages
-//! that the other one had at the same LSN. Source: decision 37.
+//! I16, cross-region replication: a follower volume logs only its source's untruncated records, and after any recovery it has the
+//! same pages as the source at the same LSN. Source: decision 37.
 
 use sextant_redo::{Lsn, PageId, VolumeEpoch};
 
 use crate::model::{Model, NEWEST};
 use crate::{Checked, check};
 
-/// A follower has logged a record of page `id` at `lsn`.
+/// Checks that the record of page `id` that a follower logged at `lsn` is an untruncated record of its source.
 pub fn record_is_the_sources(source: &Model, id: PageId, lsn: Lsn) -> Checked {
     check("I16", source.page(id, lsn, NEWEST).0 == lsn, || {
         format!("a follower has logged {id:?} at {lsn}, where its source has no live record of it")
     })
 }
 
-/// A follower of so many pages, which has copied them all, was opened under `epoch` and found `vdl`.
+/// Checks that a follower's first `pages` pages equal the source's at `vdl`. The follower has finished its initial copy and was
+/// opened under `epoch`.
 pub fn copy_is_its_source(copy: &Model, source: &Model, pages: u64, epoch: VolumeEpoch, vdl: Lsn) -> Checked {
     (0..pages).map(PageId).try_for_each(|id| {
         let (here, there) = (copy.page(id, vdl, epoch), source.page(id, vdl, NEWEST));

@@ -1,20 +1,20 @@
-//! What must hold, one file each: the statement, where it comes from, and the check. Checks take plain views: what a
-//! storage node answers to `Status`, what the metadata service says of a volume, a page's bytes. Those that need nothing
-//! else can be called on a live cluster as well:
+//! The storage protocol's invariants. Each file has one invariant's statement, source and checks. Checks take plain data: a
+//! storage node's `Status` response, the metadata service's description of a volume, or a page's bytes. These checks need nothing
+//! else, so they also work on a live cluster:
 //!
-//! | check | over |
+//! | check | input |
 //! | --- | --- |
-//! | [`i01_durability::nothing_durable_is_rare`] | the copies of a group, after the writer told its VDL |
-//! | [`i02_points::copy_advances`] | two answers of one copy, in order |
-//! | [`i03_fencing::copies_know_one_opening`] | the copies of a group, and the epoch granted |
-//! | [`i05_convergence::copy_has_caught_up`] | a copy, a while after another one was asked |
-//! | [`i05_convergence::copies_are_equal`], [`i05_convergence::pages_are_equal`] | the copies of a group at rest |
+//! | [`i01_durability::nothing_durable_is_rare`] | the copies of a group, polled after the writer reported its VDL |
+//! | [`i02_points::copy_advances`] | two successive responses of one copy |
+//! | [`i03_fencing::copies_know_one_opening`] | the copies of a group, and the latest granted epoch |
+//! | [`i05_convergence::copy_has_caught_up`] | a copy, some time after another copy was polled |
+//! | [`i05_convergence::copies_are_equal`], [`i05_convergence::pages_are_equal`] | the copies of an idle group |
 //! | [`i06_no_lie::page_is_sealed`] | a page that was served |
-//! | [`i08_membership::is_sound`], [`i08_membership::step_is_sound`], [`i08_membership::copy_is_not_ahead`] | a group's members, now and one step before |
-//! | [`i09_garbage::tails_spare_full_segments`] | the copies of a group, the full ones asked after the tails |
-//! | [`i10_metadata::is_linearizable`] | requests to the metadata service with their times |
+//! | [`i08_membership::is_sound`], [`i08_membership::step_is_sound`], [`i08_membership::copy_is_not_ahead`] | a group's current and previous members |
+//! | [`i09_garbage::tails_spare_full_segments`] | the copies of a group, with full segments polled after tail segments |
+//! | [`i10_metadata::is_linearizable`] | timed requests to the metadata service |
 //!
-//! The others compare with a [`model`] of what the volume must hold.
+//! The other checks compare against a [`model`] of the volume's expected contents.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -37,12 +37,12 @@ pub mod i16_regions;
 pub mod model;
 pub mod time;
 
-/// An invariant that does not hold.
+/// A violated invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
     /// I1 to I16, or "panic".
     pub invariant: &'static str,
-    /// What was seen.
+    /// A description of the violation.
     pub what: String,
 }
 
@@ -52,10 +52,10 @@ impl std::fmt::Display for Violation {
     }
 }
 
-/// A check's answer.
+/// The result of an invariant check.
 pub type Checked = Result<(), Violation>;
 
-/// The check of `invariant`: `what` tells what was seen when `holds` is false.
+/// Returns a violation of `invariant`, described by `what`, unless `holds` is true.
 pub(crate) fn check(invariant: &'static str, holds: bool, what: impl FnOnce() -> String) -> Checked {
     if holds { Ok(()) } else { Err(Violation { invariant, what: what() }) }
 }
@@ -65,7 +65,7 @@ pub(crate) mod tests {
     use sextant_redo::wire::{Epochs, SegmentState};
     use sextant_redo::{Lsn, MembershipEpoch, PgId, SegmentId, VolumeEpoch, VolumeId};
 
-    /// A copy of a group that is complete to `scl`.
+    /// Returns the state of a copy that is complete up to `scl`.
     pub(crate) fn state(epoch: u64, scl: u64) -> SegmentState {
         SegmentState {
             segment: SegmentId { volume: VolumeId(1), pg: PgId(0) },

@@ -1,50 +1,51 @@
-//! What the volume must hold, kept naively: every record that any writer logged, every commit that was acknowledged,
-//! every opening that came through. What a writer must see follows by definition, not by the cores' code.
+//! A naive model of the volume's expected contents: every logged record, acknowledged commit and completed recovery. Expected
+//! results are derived from the definitions, independently of the code under test.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_redo::{Lsn, Page, PageId, PgId, VolumeEpoch, page};
 
-/// A reader that knows of every opening.
+/// The epoch of a reader that sees the effect of every recovery.
 pub const NEWEST: VolumeEpoch = VolumeEpoch(u64::MAX);
 
-/// An LSN, and the epoch that logged it. A volume that follows another one logs an LSN again once an opening has made it void.
+/// An LSN and the epoch that logged it. A follower volume logs an LSN again after a recovery has truncated it.
 pub type Place = (Lsn, VolumeEpoch);
 
-/// A mini-transaction, by its consistency point.
+/// The state of a mini-transaction, stored under its consistency point.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Commit {
     /// The writer's epoch.
     pub epoch: VolumeEpoch,
-    /// A client was told that it is durable.
+    /// Whether the commit was acknowledged to a client.
     pub acked: bool,
 }
 
-/// A volume opening that came through.
+/// A completed opening (recovery) of the volume.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Opening {
-    /// Its epoch.
+    /// The volume epoch of the opening.
     pub epoch: VolumeEpoch,
-    /// What it found durable: the rest of older epochs is void.
+    /// The recovered VDL. Records of older epochs above it are truncated.
     pub vdl: Lsn,
-    /// End of its truncation range.
+    /// The end of the opening's truncation range.
     pub base: Lsn,
 }
 
-/// See the module.
+/// The expected contents of a volume.
 #[derive(Debug, Default)]
 pub struct Model {
-    /// Checksums of each page's bytes.
+    /// The checksum of each version of each page.
     versions: BTreeMap<PageId, BTreeMap<Place, u32>>,
     records: BTreeMap<PgId, BTreeSet<Place>>,
-    /// By consistency point.
+    /// The logged mini-transactions, keyed by consistency point.
     pub commits: BTreeMap<Place, Commit>,
-    /// In the order in which they came through.
+    /// The openings, in order of completion.
     pub openings: Vec<Opening>,
 }
 
 impl Model {
-    /// A writer of `epoch` has logged a mini-transaction that ends at `cpl`: pages, LSNs, checksums.
+    /// Records a mini-transaction that the writer of `epoch` logged and that ends at `cpl`. `changes` has each record's page, LSN
+    /// and resulting page checksum.
     pub fn logged(
         &mut self,
         epoch: VolumeEpoch,
@@ -60,19 +61,19 @@ impl Model {
         self.commits.insert((cpl, epoch), Commit { epoch, acked: false });
     }
 
-    /// The volume begins as another one was at `point`, which is a consistency point of its own from then on.
+    /// Records that the volume is a branch of another volume at `point`, which becomes one of its consistency points.
     pub fn begins(&mut self, point: Lsn) {
         self.commits.insert((point, VolumeEpoch(0)), Commit { epoch: VolumeEpoch(0), acked: true });
     }
 
-    /// True when a reader of epoch `reader` must see what `epoch` wrote at `lsn`, if its read point reaches there.
+    /// Whether the record that `epoch` wrote at `lsn` is visible to a reader of epoch `reader` with a high enough read point.
     #[must_use]
     pub fn is_live(&self, epoch: VolumeEpoch, lsn: Lsn, reader: VolumeEpoch) -> bool {
         let voids = |o: &Opening| o.epoch > epoch && o.epoch <= reader && lsn > o.vdl;
         epoch <= reader && !self.openings.iter().any(voids)
     }
 
-    /// LSN and checksum of `page` as a reader of epoch `reader` must see it at `read_point`.
+    /// Returns the LSN and checksum of `page` that a reader of epoch `reader` must see at `read_point`.
     #[must_use]
     pub fn page(&self, page: PageId, read_point: Lsn, reader: VolumeEpoch) -> (Lsn, u32) {
         let versions = self.versions.get(&page);
@@ -83,7 +84,7 @@ impl Model {
         newest.map_or_else(|| (Lsn::ZERO, page::checksum(&Page::zero().0)), |((lsn, _), sum)| (*lsn, *sum))
     }
 
-    /// The last record of a group at or below `at`, for a reader of epoch `reader`.
+    /// Returns the LSN of the group's last record at or below `at` that is visible to a reader of epoch `reader`.
     #[must_use]
     pub fn last_record(&self, pg: PgId, at: Lsn, reader: VolumeEpoch) -> Lsn {
         let records = self.records.get(&pg);
@@ -94,21 +95,21 @@ impl Model {
         newest.map_or(Lsn::ZERO, |(lsn, _)| *lsn)
     }
 
-    /// True when `lsn` ends a mini-transaction that is live for `reader`, or is the beginning of the log.
+    /// Whether `lsn` is the start of the log or ends a mini-transaction that is visible to `reader`.
     #[must_use]
     pub fn is_consistency_point(&self, lsn: Lsn, reader: VolumeEpoch) -> bool {
         let mut logged = self.commits.range((lsn, VolumeEpoch(0))..=(lsn, reader));
         lsn == Lsn::ZERO || logged.any(|(_, commit)| self.is_live(commit.epoch, lsn, reader))
     }
 
-    /// The consistency points that no opening has made void, in order.
+    /// Returns the consistency points that no recovery has truncated, in order.
     #[must_use]
     pub fn points(&self) -> Vec<Lsn> {
         let live = self.commits.keys().filter(|(lsn, epoch)| self.is_live(*epoch, *lsn, NEWEST));
         live.map(|(lsn, _)| *lsn).collect()
     }
 
-    /// Highest consistency point logged.
+    /// Returns the highest consistency point logged.
     #[must_use]
     pub fn end(&self) -> Lsn {
         self.commits.last_key_value().map_or(Lsn::ZERO, |((lsn, _), _)| *lsn)

@@ -1,4 +1,4 @@
-//! Time as checks have it: of a run of the simulator, or of the clock of whoever asks a live cluster.
+//! The time type of the checks: simulated time, or the checker's own clock on a live cluster.
 
 /// Microseconds since the start.
 pub type Time = u64;

@@ -1,5 +1,5 @@
-//! The archive of a run: objects in memory that every process sees. Each operation takes its time, so that a node may die between any
-//! two; the archive may be away; and mutants spoil what is stored, as a keeper with a bug would.
+//! The simulated archive: in-memory objects shared by all processes. Each operation takes simulated time, so a node can die
+//! between any two. The archive can be unavailable, and mutants corrupt stored objects as a buggy archiver would.
 
 mod sabotage;
 
@@ -24,38 +24,38 @@ use sabotage::Sabotage;
 
 /// Unix time at which every run begins, in seconds.
 const BEGINS: u64 = 1_800_000_000;
-/// The least and the most that an operation takes, in milliseconds.
+/// The minimum and maximum duration of an operation, in milliseconds.
 const TIME: (u64, u64) = (2, 40);
 
-/// See the module.
+/// The archive that all simulated processes of a cluster share.
 pub(crate) struct SimArchive {
     pub(crate) objects: MemoryArchive,
     pub(crate) is_away: Cell<bool>,
-    /// Seconds of the calendar for each that passes: what stays for a day can then be seen to go.
+    /// Wall-clock seconds per simulated second. A high factor lets a run observe the expiry of a one-day retention.
     calendar: u64,
-    /// What origins call it.
+    /// The name by which branch origins refer to this archive.
     pub(crate) name: String,
-    /// That of the cluster from which the volume was restored.
+    /// The archive of the cluster from which the volume was restored.
     before: Option<Rc<SimArchive>>,
-    /// Nothing in this folder can be reached.
+    /// A folder whose objects are unreachable.
     pub(crate) away_folder: RefCell<Option<String>>,
     pub(crate) delay: Cell<Delay>,
-    /// What a keeper has done wrong, until the world looks.
+    /// An invariant violation by an archiver, held until the world collects it.
     pub(crate) violation: RefCell<Option<Violation>>,
     pub(crate) sabotage: Sabotage,
 }
 
-/// A script keeps a list on its way to the archive.
+/// A scenario's request to hold back the upload of a list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Delay {
     None,
-    /// The next one.
+    /// Hold back the next list.
     Next,
-    /// That of this number, now.
+    /// The list with this number is being held back.
     List(u64),
 }
 
-/// Unix time in seconds, by a calendar that runs so many times as fast as clocks do.
+/// Returns the Unix time in seconds after `passed`, on a wall clock that runs `calendar` times as fast as simulated time.
 pub(crate) fn second(passed: Duration, calendar: u64) -> u64 {
     BEGINS + passed.as_millis() as u64 * calendar / 1000
 }
@@ -81,12 +81,12 @@ impl SimArchive {
         })
     }
 
-    /// Unix time in seconds, when so much has passed since the run began.
+    /// Returns the Unix time in seconds at `passed` after the start of the run.
     pub(crate) fn second(&self, passed: Duration) -> u64 {
         second(passed, self.calendar)
     }
 
-    /// The archive of that name: this one, or one from which its volume was restored.
+    /// Returns the archive called `name`: this one, or one from which its volume was restored.
     pub(crate) fn named(self: &Rc<Self>, name: &str) -> Rc<SimArchive> {
         match &self.before {
             Some(before) if self.name != name => before.named(name),
@@ -94,7 +94,7 @@ impl SimArchive {
         }
     }
 
-    /// The numbers of the lists in a group's folder.
+    /// Returns the numbers of the lists in a protection group's folder.
     pub(crate) fn lists(&self, folder: &str) -> Vec<u64> {
         let listing = at_once(self.objects.list(folder)).expect("only processes find it away");
         listing.objects.iter().filter_map(|object| list_number(&object.name)).collect()
@@ -108,7 +108,7 @@ fn list_number(name: &str) -> Option<u64> {
     }
 }
 
-/// The answer of an archive in memory, which nothing holds up.
+/// Polls an in-memory archive operation once and returns its result, which is always ready.
 pub(crate) fn at_once<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(answer) => answer,
@@ -116,20 +116,20 @@ pub(crate) fn at_once<T>(future: impl Future<Output = T>) -> T {
     }
 }
 
-/// The archive as one process sees it.
+/// One process's handle to the simulated archive.
 pub(crate) struct ProcessArchive {
     shared: Rc<SimArchive>,
     host: Rc<SimHost>,
     /// Counts operations.
     operations: Cell<u64>,
-    /// Folders in which its last list came too late: the newest one then.
+    /// For each folder in which this process's last list lost a race, the newest list number at that time.
     beaten: RefCell<BTreeMap<String, u64>>,
-    /// The list that it has just made, until it next looks at a folder.
+    /// The number of the list that this process just wrote, until it next lists a folder.
     made: Cell<Option<u64>>,
 }
 
 impl ProcessArchive {
-    /// `phase` makes its operations take other times than those of other processes.
+    /// `phase` varies the operation latencies between processes.
     pub(crate) fn new(shared: Rc<SimArchive>, host: Rc<SimHost>, phase: u64) -> ProcessArchive {
         ProcessArchive {
             shared,
@@ -140,7 +140,7 @@ impl ProcessArchive {
         }
     }
 
-    /// Waits for an operation's turn. What is away does nothing.
+    /// Simulates an operation's latency, and fails if the archive or the object's folder is unavailable.
     async fn begin(&self, object: &str) -> Result<(), ArchiveError> {
         let number = self.operations.replace(self.operations.get() + 1);
         let time = TIME.0 + number * 7919 % (TIME.1 - TIME.0);
@@ -178,7 +178,7 @@ impl ProcessArchive {
         }
     }
 
-    /// This process makes list `number` of a folder now.
+    /// Checks invariant I14 as this process writes list `number` to `folder`.
     fn check_list(&self, folder: &str, number: u64) {
         let mut beaten = self.beaten.borrow_mut();
         if let Some(newest) = beaten.remove(folder)
@@ -228,7 +228,7 @@ impl Archive for ProcessArchive {
     }
 }
 
-/// A folded run on its way.
+/// A multipart upload of a merged run.
 struct Parts<'a> {
     archive: &'a ProcessArchive,
     object: &'a str,

@@ -1,4 +1,4 @@
-//! Bugs of a keeper that are put back from outside: into what it stores, and what it sees of a folder.
+//! Injects archiver bugs from outside, by altering the objects that the archiver stores and the folder listings that it sees.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -14,15 +14,15 @@ use sextant_redo::{Batch, Lsn, PageId, SegmentId};
 use super::{at_once, list_number};
 use crate::mutant::Mutant;
 
-/// See the module.
+/// The state of the mutants that corrupt the archive.
 #[derive(Default)]
 pub(crate) struct Sabotage {
     mutant: Option<Mutant>,
-    /// Lengths of spoilt runs, by the last part of their names.
+    /// The lengths of corrupted runs, keyed by the last component of their names.
     lengths: RefCell<BTreeMap<String, u64>>,
     /// An early image of each page.
     images: RefCell<BTreeMap<PageId, Entry>>,
-    /// Records that storage nodes were sent, void ones too.
+    /// All records sent to storage nodes, including those that were later truncated.
     sent: RefCell<BTreeMap<(SegmentId, Lsn), Entry>>,
 }
 
@@ -31,7 +31,7 @@ impl Sabotage {
         Sabotage { mutant, ..Sabotage::default() }
     }
 
-    /// A storage node gets a request.
+    /// Records the log in a request that a storage node receives.
     pub(crate) fn overhear(&self, request: &Request) {
         let (Some(Mutant::PastFromUnclearedCopy), Request::Append(append)) = (self.mutant, request) else {
             return;
@@ -44,14 +44,14 @@ impl Sabotage {
         }
     }
 
-    /// A keeper looks at a folder in which it has just made list `own`.
+    /// Hides newer lists from an archiver that has just written list `own`.
     pub(super) fn hide_lists_above(&self, own: u64, listing: &mut Listing) {
         if self.mutant == Some(Mutant::CountOldListNumber) {
             listing.objects.retain(|object| list_number(&object.name).is_none_or(|number| number <= own));
         }
     }
 
-    /// An object as a keeper with a bug would have made it. `is_folded`: of others.
+    /// Returns the object as the mutant archiver would have written it. `is_folded` is true for a run merged from other runs.
     pub(super) fn spoilt(&self, object: &str, bytes: Bytes, is_folded: bool) -> Bytes {
         let name = object.rsplit('/').next().unwrap_or_default();
         match (self.mutant, ObjectName::parse(name)) {
@@ -87,7 +87,7 @@ impl Sabotage {
         bytes
     }
 
-    /// Puts an early image of a page in the place of a newer one, where nothing in the run shows it.
+    /// Replaces page images with earlier ones, where no other entry in the run would reveal it.
     fn exchange_images(&self, entries: &mut [Entry], from: Lsn) {
         let mut images = self.images.borrow_mut();
         for at in 0..entries.len() {
@@ -104,7 +104,7 @@ impl Sabotage {
         }
     }
 
-    /// Adds records that storage nodes were sent and the run lacks, where nothing later in the run shows it.
+    /// Adds records that storage nodes received but the run lacks, where no later entry in the run would reveal it.
     fn add_void_records(&self, RunId { group, from, to }: RunId, entries: &mut Vec<Entry>) {
         let sent = self.sent.borrow();
         let of_run = sent.range((group.segment, from)..=(group.segment, to));
@@ -118,7 +118,7 @@ impl Sabotage {
         }
     }
 
-    /// A list with the lengths that spoilt runs have.
+    /// Rewrites a list with the actual lengths of the corrupted runs.
     fn right_lengths(&self, bytes: Bytes) -> Bytes {
         let mut list = List::decode(&bytes).expect("a keeper makes lists");
         let lengths = self.lengths.borrow();

@@ -1,11 +1,11 @@
-//! What the files of a simulated disk hold: durable bytes, and over them writes that are not flushed. A crash keeps any
-//! subset of their sectors. Also what went wrong silently, with the true bytes, so that an operator can bring them back.
+//! The contents of a simulated disk's files: durable bytes, overlaid with unflushed writes. A crash preserves an arbitrary subset
+//! of the unflushed sectors. Silent corruption is recorded with the correct bytes, so that a simulated operator can restore them.
 
 use std::collections::BTreeMap;
 
 use crate::rng::Rng;
 
-/// Bytes at a place of a file.
+/// A write of bytes at a file offset.
 #[derive(Debug, Clone)]
 pub(super) struct Write {
     pub(super) offset: usize,
@@ -13,7 +13,7 @@ pub(super) struct Write {
 }
 
 impl Write {
-    /// Writes over `target`, which starts at byte `start` of the file, where the two overlap.
+    /// Copies the overlapping part of this write into `target`, which starts at file offset `start`.
     fn onto(&self, target: &mut [u8], start: usize) {
         let from = self.offset.max(start);
         let to = (self.offset + self.bytes.len()).min(start + target.len());
@@ -27,14 +27,14 @@ impl Write {
 #[derive(Debug, Default)]
 struct Content {
     durable: Vec<u8>,
-    /// By the order in which they were done.
+    /// Unflushed writes with their sequence numbers, in order of completion.
     dirty: Vec<(u64, Write)>,
 }
 
-/// A file's number, which its name may change over.
+/// A file's identity, which survives renames.
 pub(super) type Inode = u64;
 
-/// See the module.
+/// The files of one simulated disk.
 #[derive(Debug, Default)]
 pub(super) struct Files {
     contents: BTreeMap<Inode, Content>,
@@ -42,7 +42,7 @@ pub(super) struct Files {
     next: Inode,
     writes_done: u64,
     damage: Vec<(Inode, Write)>,
-    /// Stays set: what the node made of it is not undone by bringing the bytes back.
+    /// Whether silent corruption ever occurred. It stays set, because restoring the bytes does not undo their effect on the node.
     pub(super) was_damaged: bool,
 }
 
@@ -59,7 +59,7 @@ impl Files {
         self.names.iter().find(|(_, inode)| **inode == file).map_or("", |(name, _)| name)
     }
 
-    /// The file as it is called, newly made of `bytes`, which are durable; whatever had the name before is gone.
+    /// Creates a file with the durable contents `bytes`, replacing any file called `name`.
     pub(super) fn put_file(&mut self, name: &str, bytes: Vec<u8>) -> Inode {
         self.next += 1;
         self.contents.insert(self.next, Content { durable: bytes, dirty: Vec::new() });
@@ -72,7 +72,7 @@ impl Files {
         moved.map(|inode| self.names.insert(to.to_owned(), inode)).is_some()
     }
 
-    /// Gives a name back to a file that lost it; `None` takes the name away.
+    /// Links `name` to `inode`, or removes the name if `inode` is `None`.
     pub(super) fn name(&mut self, name: &str, inode: Option<Inode>) {
         match inode {
             Some(inode) => self.names.insert(name.to_owned(), inode),
@@ -90,7 +90,7 @@ impl Files {
         }
     }
 
-    /// The bytes as the kernel shows them; false when the file ends before.
+    /// Reads bytes, including unflushed writes. Returns false if the file is too short.
     pub(super) fn read(&self, file: Inode, offset: usize, into: &mut [u8]) -> bool {
         let Some(content) = self.contents.get(&file) else { return false };
         let Some(durable) = content.durable.get(offset..offset + into.len()) else { return false };
@@ -105,13 +105,13 @@ impl Files {
         self.read(file, 0, &mut bytes).then_some(bytes)
     }
 
-    /// A write is done: durably, or as far as the drive's cache.
+    /// Completes a write, either durably or into the drive's cache.
     pub(super) fn write(&mut self, file: Inode, write: Write, durable: bool) {
         self.writes_done += 1;
         let Some(content) = self.contents.get_mut(&file) else { return };
         let end = write.offset + write.bytes.len();
         content.durable.resize(content.durable.len().max(end), 0);
-        // What is brought back later must not undo this.
+        // Update the saved correct bytes, so that restoring them later does not undo this write.
         let damaged_here = self.damage.iter_mut().filter(|(inode, _)| *inode == file);
         damaged_here.for_each(|(_, truth)| write.onto(&mut truth.bytes, truth.offset));
         if durable {
@@ -122,12 +122,12 @@ impl Files {
         }
     }
 
-    /// How many writes were done so far.
+    /// Returns the number of writes completed so far.
     pub(super) fn writes_done(&self) -> u64 {
         self.writes_done
     }
 
-    /// Makes durable what was done up to `writes`, a count of [`Files::writes_done`].
+    /// Makes the file's writes durable up to `writes`, a value of [`Files::writes_done`].
     pub(super) fn flush(&mut self, file: Inode, writes: u64) {
         let Some(content) = self.contents.get_mut(&file) else { return };
         let later = content.dirty.partition_point(|(done, _)| *done <= writes);
@@ -136,7 +136,7 @@ impl Files {
         }
     }
 
-    /// What of the write was begun when the process ended.
+    /// Applies a random part of a write that a crash interrupted. Returns whether any of it was applied.
     pub(super) fn tear(&mut self, file: Inode, write: &Write, sector: usize, rng: &mut Rng) -> bool {
         let kept = torn(write, sector, rng);
         let any = !kept.is_empty();
@@ -144,7 +144,7 @@ impl Files {
         any
     }
 
-    /// The machine loses power: of what is not flushed, any sectors.
+    /// Simulates a power loss, which preserves a random subset of the unflushed sectors.
     pub(super) fn lose_power(&mut self, sector: usize, rng: &mut Rng) {
         for content in self.contents.values_mut() {
             for (_, write) in std::mem::take(&mut content.dirty) {
@@ -153,14 +153,14 @@ impl Files {
         }
     }
 
-    /// Files that have no name and are not open any more are gone.
+    /// Removes unlinked files, once no process has them open.
     pub(super) fn forget_nameless(&mut self) {
         let named: std::collections::BTreeSet<Inode> = self.names.values().copied().collect();
         self.contents.retain(|inode, _| named.contains(inode));
         self.damage.retain(|(inode, _)| named.contains(inode));
     }
 
-    /// Flips a bit of a durable byte that is not zero, in any file; false when there is none.
+    /// Flips a bit of a nonzero durable byte in a random file. Returns false if it finds no such byte.
     pub(super) fn rot(&mut self, rng: &mut Rng) -> bool {
         let files: Vec<Inode> = self.names.values().copied().collect();
         if files.is_empty() {
@@ -180,15 +180,15 @@ impl Files {
         false
     }
 
-    /// The bytes that should be at a place, and are not.
+    /// Records the correct bytes of a range that was silently corrupted.
     pub(super) fn note_damage(&mut self, file: Inode, truth: Write) {
         self.was_damaged = true;
         self.damage.push((file, truth));
     }
 
-    /// Brings back what silently went wrong.
+    /// Undoes all silent corruption.
     pub(super) fn restore_damage(&mut self) {
-        // The latest damage first: each truth is what stood there before that damage.
+        // Restore in reverse order, because each entry holds the bytes from just before its corruption.
         for (file, truth) in std::mem::take(&mut self.damage).into_iter().rev() {
             if let Some(content) = self.contents.get_mut(&file) {
                 truth.onto(&mut content.durable, 0);
@@ -197,7 +197,7 @@ impl Files {
         }
     }
 
-    /// Changes a file's bytes from outside.
+    /// Flushes a file and modifies its bytes directly.
     pub(super) fn edit(&mut self, name: &str, edit: impl FnOnce(&mut [u8])) {
         if let Some(file) = self.find(name) {
             self.flush(file, u64::MAX);
@@ -208,7 +208,7 @@ impl Files {
     }
 }
 
-/// What a crash leaves of a write: nothing, all, a prefix or any subset of its sectors.
+/// Returns the parts of a write that survive a crash: nothing, everything, a prefix or a random subset of its sectors.
 fn torn(write: &Write, sector: usize, rng: &mut Rng) -> Vec<Write> {
     let sectors = write.bytes.len().div_ceil(sector);
     let prefix = match rng.below(5) {

@@ -1,13 +1,13 @@
-//! The disk of a simulated node, behind the storage server's own seam. Every operation takes virtual time and is in
-//! flight until its event comes; a node can die in between.
+//! A simulated disk that implements the storage server's `Disk` trait. Every operation takes virtual time and stays in flight
+//! until its event fires, so a node can die in between.
 //!
-//! Fault model. A write is pending until it is done, then in the drive's cache, and durable behind a flush that was asked
-//! for later (or at once, as the log is written). A **killed process** leaves the cache as it is and any subset of the
-//! sectors of a pending write; a **power loss** keeps any subset of both. Files that were being made, renamed, deleted or
-//! replaced are old or new; a file that was being made may be shorter than asked. Sectors are of 512 or 4096 bytes.
+//! Fault model: a write is pending until it completes, and is then in the drive's cache. It becomes durable with a later flush, or
+//! immediately if it is a log write. A **killed process** leaves the cache intact, plus any subset of the sectors of a pending
+//! write. A **power loss** preserves any subset of both. An interrupted create, rename, delete or replace leaves either the old or
+//! the new state, and a file that was being created may be shorter than requested. Sectors have 512 or 4096 bytes.
 //!
-//! Beyond crashes: reads that fail or flip a bit, a write or flush that fails, a full device; and on at most one disk of a
-//! run, bits that rot, writes that are reported done and never happen, writes that land elsewhere.
+//! Other faults are reads that fail or flip a bit, a failed write or flush, and a full device. At most one disk per run also has
+//! bit rot, lost writes and misdirected writes.
 
 mod files;
 mod operation;
@@ -29,55 +29,55 @@ use files::{Files, Inode};
 use operation::Operation;
 pub(crate) use operation::PAGES;
 
-/// What ends a node.
+/// The way in which a node crashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Crash {
-    /// The kernel lives on.
+    /// The process is killed, and the kernel keeps running.
     Kill,
-    /// Nothing volatile survives for sure.
+    /// Power is lost, so unflushed data may be lost.
     PowerLoss,
 }
 
-/// How reliable a disk is, in millionths of operations.
+/// A disk's fault rates, in parts per million operations.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Reliability {
-    /// Reads that fail.
+    /// The rate of failed reads.
     pub read_errors_ppm: u64,
-    /// Reads that bring a flipped bit.
+    /// The rate of reads that return a flipped bit.
     pub read_flips_ppm: u64,
-    /// Completed writes that never happened.
+    /// The rate of writes that report success but are not applied.
     pub lost_writes_ppm: u64,
-    /// Completed writes that landed elsewhere in their file; at most [`MISDIRECTED_MAX`] a disk.
+    /// The rate of writes that land at a wrong offset in their file, up to [`MISDIRECTED_MAX`] per disk.
     pub misdirected_ppm: u64,
 }
 
-/// Writes of one disk that land elsewhere, at most.
+/// The maximum number of misdirected writes per disk.
 const MISDIRECTED_MAX: u64 = 2;
 
-/// What a disk has done and suffered.
+/// Counters of a disk's operations and injected faults.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct DiskCounts {
     /// Reads that failed.
     pub read_errors: u64,
     /// Reads with a flipped bit.
     pub read_flips: u64,
-    /// Writes that never happened.
+    /// Writes that reported success but were not applied.
     pub lost_writes: u64,
-    /// Writes that landed elsewhere.
+    /// Writes that landed at a wrong offset.
     pub misdirected: u64,
-    /// Writes of which a crash kept a part.
+    /// Writes that a crash left partly applied.
     pub torn_writes: u64,
     /// Writes and flushes that failed.
     pub write_errors: u64,
     /// Operations refused for lack of space.
     pub refused_full: u64,
-    /// Files that were being made, renamed, deleted or replaced when the node died.
+    /// File creations, renames, deletions and replacements that a crash interrupted.
     pub interrupted: u64,
     /// Page images written.
     pub images: u64,
     /// Checkpoints written.
     pub checkpoints: u64,
-    /// Log files used again or deleted.
+    /// Log files recycled or deleted.
     pub log_files_freed: u64,
 }
 
@@ -87,31 +87,32 @@ struct Inner {
     next_id: u32,
     flights: BTreeMap<u64, Operation>,
     sector: usize,
-    /// Mean time of a write.
+    /// The mean latency of a write.
     write_time: Time,
     rng: Rng,
     full: bool,
-    /// The next write or flush fails.
+    /// Whether the next write or flush fails.
     failing: bool,
     reliability: Reliability,
     failed: bool,
     failed_append: Option<Vec<u8>>,
-    /// Its reads are not made to fail: a node that cannot read its log does not start, which is a crash.
+    /// Whether the node is recovering. No read faults are injected then, because they would only prevent startup, which is
+    /// equivalent to a crash.
     recovering: bool,
     mutant: Option<Mutant>,
-    /// What the last replaced file was before: a mutant's disk goes back to it.
+    /// The name and previous inode of the last replaced file. A mutant reverts to it after a power loss.
     replaced: Option<(String, Option<Inode>)>,
     counts: DiskCounts,
 }
 
-/// See the module.
+/// A simulated disk with fault injection.
 pub struct SimDisk {
     inner: RefCell<Inner>,
     agenda: Rc<Agenda>,
 }
 
 impl SimDisk {
-    /// An empty disk, whose operations become events of `agenda`.
+    /// Creates an empty disk that schedules its operations on `agenda`.
     pub(crate) fn new(
         sector: usize,
         write_time: Time,
@@ -140,57 +141,57 @@ impl SimDisk {
         SimDisk { inner: RefCell::new(inner), agenda }
     }
 
-    /// How often reads and writes go wrong from now on.
+    /// Sets the fault rates for subsequent reads and writes.
     pub fn set_reliability(&self, reliability: Reliability) {
         self.inner.borrow_mut().reliability = reliability;
     }
 
-    /// A recovery begins or ends.
+    /// Marks the start or end of the node's recovery.
     pub fn set_recovering(&self, recovering: bool) {
         self.inner.borrow_mut().recovering = recovering;
     }
 
-    /// A recovery runs.
+    /// Whether the node is recovering.
     #[must_use]
     pub fn is_recovering(&self) -> bool {
         self.inner.borrow().recovering
     }
 
-    /// A write or flush has failed since the process started.
+    /// Whether a write or flush has failed since the process started.
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.inner.borrow().failed
     }
 
-    /// What takes space fails.
+    /// Sets whether operations that allocate space fail.
     pub fn set_full(&self, full: bool) {
         self.inner.borrow_mut().full = full;
     }
 
-    /// Lets the next write or flush fail, or no longer.
+    /// Sets whether the next write or flush fails.
     pub fn set_failing(&self, failing: bool) {
         self.inner.borrow_mut().failing = failing;
     }
 
-    /// A write is going to fail.
+    /// Whether the next write or flush will fail.
     #[must_use]
     pub fn is_failing(&self) -> bool {
         self.inner.borrow().failing
     }
 
-    /// Counts so far.
+    /// Returns the disk's counters.
     #[must_use]
     pub fn counts(&self) -> DiskCounts {
         self.inner.borrow().counts
     }
 
-    /// True when rot, a lost write or a misdirected one has ever taken something.
+    /// Whether bit rot, a lost write or a misdirected write has ever corrupted this disk.
     #[must_use]
     pub fn is_damaged(&self) -> bool {
         self.inner.borrow().files.was_damaged
     }
 
-    /// Ends everything open and in flight, and loses what the crash loses.
+    /// Simulates a crash: closes all files, interrupts in-flight operations, and discards the data that this kind of crash loses.
     pub fn crash(&self, crash: Crash) {
         let mut inner = self.inner.borrow_mut();
         let inner = &mut *inner;
@@ -212,7 +213,7 @@ impl SimDisk {
         inner.failed_append = None;
     }
 
-    /// The bytes of log writes that were not reported durable: in flight, or failed.
+    /// Returns the bytes of log writes that were not reported durable, because they are in flight or failed.
     pub(crate) fn unheard_appends(&self) -> Vec<Vec<u8>> {
         let inner = self.inner.borrow();
         let bytes = |operation: &Operation| match operation {
@@ -222,7 +223,7 @@ impl SimDisk {
         inner.flights.values().filter_map(bytes).chain(inner.failed_append.clone()).collect()
     }
 
-    /// Does the operation that was in flight under this number, unless the node died meanwhile.
+    /// Completes the in-flight operation `number`, unless the node has crashed since.
     pub(crate) fn complete(&self, number: u64) {
         let mut inner = self.inner.borrow_mut();
         if let Some(operation) = inner.flights.remove(&number) {
@@ -230,30 +231,29 @@ impl SimDisk {
         }
     }
 
-    /// Does the oldest operation in flight at once; false when there is none.
+    /// Completes the oldest in-flight operation immediately. Returns false if there is none.
     pub(crate) fn complete_one(&self) -> bool {
         let first = self.inner.borrow().flights.keys().next().copied();
         first.map(|number| self.complete(number)).is_some()
     }
 
-    /// See [`Files::rot`].
+    /// Flips one durable bit; see [`Files::rot`].
     pub fn rot(&self) -> bool {
         let inner = &mut *self.inner.borrow_mut();
         inner.files.rot(&mut inner.rng)
     }
 
-    /// Brings back what rot, lost and misdirected writes took: an operator restores the files of a node that does not
-    /// start.
+    /// Undoes bit rot, lost writes and misdirected writes, as an operator would restore the files of a node that cannot start.
     pub fn restore_damage(&self) {
         self.inner.borrow_mut().files.restore_damage();
     }
 
-    /// The bytes of a file as a reader sees them, for mutants that tamper with them.
+    /// Lets a mutant modify a file's current bytes.
     pub fn edit(&self, name: &str, edit: impl FnOnce(&mut [u8])) {
         self.inner.borrow_mut().files.edit(name, edit);
     }
 
-    /// Puts an operation in flight; `cost` is its mean time in hundredths of a write's.
+    /// Starts an operation. `cost` is its mean latency as a percentage of a write's.
     fn begin<T: 'static>(
         &self,
         cost: Time,
@@ -269,7 +269,7 @@ impl SimDisk {
         Box::pin(async move {
             match done.await {
                 Ok(result) => result,
-                // The process ends with its operations.
+                // The operation was dropped by a crash, which also ends this task.
                 Err(_) => std::future::pending().await,
             }
         })
@@ -298,7 +298,7 @@ impl Inner {
         id
     }
 
-    /// The file behind a handle; one that is closed has no bytes.
+    /// Returns the inode of an open file. A closed handle maps to an inode that does not exist.
     fn inode(&self, file: FileId) -> Inode {
         self.open.get(&file).copied().unwrap_or(Inode::MAX)
     }

@@ -1,4 +1,4 @@
-//! One operation: what it does when its time has come, and what is left of it when the node dies before.
+//! Simulated disk operations: their effect on completion, and their partial effect when a crash interrupts them.
 
 use std::io;
 
@@ -11,12 +11,12 @@ use super::{Inner, MISDIRECTED_MAX};
 use crate::mutant::Mutant;
 use crate::node::sabotage;
 
-/// Bytes to which places of writes are aligned.
+/// The alignment of write offsets, in bytes.
 const ALIGN: usize = 4096;
 /// The file of page images.
 pub(crate) const PAGES: &str = "pages.sxp";
 
-/// In flight. `tell` wakes the task that waits for it.
+/// An in-flight disk operation. `tell` sends the result to the waiting task.
 pub(super) enum Operation {
     Write {
         file: Inode,
@@ -31,7 +31,7 @@ pub(super) enum Operation {
         into: AlignedBuf,
         tell: Sender<Transfer>,
     },
-    /// Covers the writes done when it was asked for.
+    /// A flush of the writes that had completed when it was requested.
     Sync {
         file: Inode,
         writes: u64,
@@ -47,7 +47,7 @@ pub(super) enum Operation {
         len: usize,
         tell: Sender<io::Result<()>>,
     },
-    /// Space of the file is given back or taken again: nothing is there.
+    /// Releases or reserves a range of the file, which then reads as zeros.
     Wipe {
         file: Inode,
         offset: usize,
@@ -76,7 +76,7 @@ fn failed(what: &str) -> io::Error {
 }
 
 impl Inner {
-    /// Does the operation. A task that no longer waits hears nothing.
+    /// Performs the operation. The result is discarded if the task is no longer waiting.
     pub(super) fn complete(&mut self, operation: Operation) {
         match operation {
             Operation::Write { file, offset, bytes, durable, tell } => {
@@ -127,7 +127,7 @@ impl Inner {
         }
     }
 
-    /// The node dies with the operation in flight.
+    /// Applies the partial effect of an operation that was in flight during a crash.
     pub(super) fn interrupt(&mut self, operation: Operation) {
         match operation {
             Operation::Write { file, offset, bytes, .. } => {
@@ -177,7 +177,7 @@ impl Inner {
         }
     }
 
-    /// How far a file has come that was being made longer: not at all, all the way, or to a block between.
+    /// Returns how much of an interrupted extension by `len` took effect: none, all, or some whole blocks.
     fn part_of(&mut self, len: usize) -> usize {
         match self.rng.below(3) {
             0 => 0,
@@ -224,7 +224,7 @@ impl Inner {
         Ok(())
     }
 
-    /// Lets a write land elsewhere in its file; false when the file is too short for another place.
+    /// Applies a write at a wrong offset in its file. Returns false if no other offset was found.
     fn misdirect(&mut self, file: Inode, write: &Write) -> bool {
         let len = write.bytes.len();
         let places = self.files.len(file).unwrap_or(0).saturating_sub(len) / ALIGN;

@@ -1,5 +1,5 @@
-//! What a process waits for outside itself: timers and operations of its disk, each an event of the world's schedule.
-//! With the executor this is the simulated [`Host`].
+//! The timers and disk operations that a simulated process waits for, each of which becomes an event in the world's schedule. With
+//! the executor, this implements the simulated [`Host`].
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -13,16 +13,16 @@ use tokio::sync::oneshot;
 use crate::executor::Executor;
 use crate::schedule::Time;
 
-/// An event that the world is to bring back.
+/// A request to the world to fire event `number` after a delay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Due {
     pub(crate) number: u64,
     pub(crate) after: Time,
-    /// A slow disk takes longer; a timer does not.
+    /// Whether this is a disk operation, which a slow disk prolongs, rather than a timer.
     pub(crate) by_disk: bool,
 }
 
-/// Events wanted since the world last asked. Numbers are not used again, over all lives of the node.
+/// The event requests that the world has not collected yet. Event numbers are never reused, even across node restarts.
 #[derive(Default)]
 pub(crate) struct Agenda {
     next: Cell<u64>,
@@ -37,18 +37,18 @@ impl Agenda {
         number
     }
 
-    /// An operation of the disk that takes so long; its number.
+    /// Requests an event for a disk operation that takes `after`, and returns its number.
     pub(crate) fn disk_event(&self, after: Time) -> u64 {
         self.want(after, true)
     }
 
-    /// What is new.
+    /// Removes and returns the pending event requests.
     pub(crate) fn take(&self) -> Vec<Due> {
         self.wanted.take()
     }
 }
 
-/// The machine under one node.
+/// The simulated machine of one node: its executor, timers and clock.
 pub(crate) struct SimHost {
     pub(crate) executor: Executor,
     agenda: Rc<Agenda>,
@@ -65,7 +65,7 @@ impl SimHost {
         self.now.set(now);
     }
 
-    /// A timer's event has come; false when it is none of this host's.
+    /// Fires timer `number`. Returns false if this host has no such timer.
     pub(crate) fn fire(&self, number: u64) -> bool {
         let Some(timer) = self.timers.borrow_mut().remove(&number) else { return false };
         // The task may have stopped waiting.
@@ -73,7 +73,7 @@ impl SimHost {
         true
     }
 
-    /// Ends the process.
+    /// Kills the process, dropping its tasks and timers.
     pub(crate) fn kill(&self) {
         self.executor.kill();
         self.timers.borrow_mut().clear();
@@ -87,7 +87,7 @@ impl Host for SimHost {
 
     fn sleep(&self, time: Duration) -> LocalFuture<'static, ()> {
         let (tell, done) = oneshot::channel();
-        // Never too early: a task that waits for a moment between two microseconds would wait again and again.
+        // Round up: a task whose deadline is between two microseconds would otherwise wake early and sleep again forever.
         let number = self.agenda.want(time.as_nanos().div_ceil(1000) as Time, false);
         self.timers.borrow_mut().insert(number, tell);
         Box::pin(async move {

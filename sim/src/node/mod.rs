@@ -1,6 +1,6 @@
-//! A storage node: the server's own shell (log writer, spare files, background, reads, gossip, scrub and repair) over a
-//! simulated host and disk. What is simulated is the machine: when a task goes on, when a disk is done, what a peer
-//! answers, when the process dies.
+//! A simulated storage node: the real server code (log writer, spare files, background work, reads, gossip, scrubbing and repair)
+//! on a simulated host and disk. Only the environment is simulated: task scheduling, disk completions, peer responses and process
+//! death.
 
 pub(crate) mod agenda;
 pub(crate) mod peers;
@@ -31,34 +31,34 @@ use crate::schedule::Time;
 use agenda::{Agenda, SimHost};
 use peers::{Call, SimPeers};
 
-/// What a node wants done, or has become.
+/// An action that a node requests from the world, or a change of its state.
 pub(crate) enum NodeOut {
     /// Send a reply.
     Reply(Ticket, Reply),
-    /// Ask another node; [`StorageNode::on_answer`] takes what comes.
+    /// Send a request to another node. The response goes to [`StorageNode::on_answer`].
     Call(Call),
-    /// [`StorageNode::on_event`] is to be called so much later.
+    /// Call [`StorageNode::on_event`] after the given delay.
     Event { number: u64, after: Time },
-    /// It has recovered and serves.
+    /// The node has recovered and is serving.
     Started(Lost),
-    /// It does not start, see [`StorageNode::refuses`].
+    /// The node failed to start; see [`StorageNode::refuses`].
     Refused,
-    /// It has ended itself; the reason, unless the disk had failed a write.
+    /// The node exited by itself. The reason is `None` if a disk write had failed.
     Ended(Option<String>),
 }
 
-/// What a node that started again has lost; `None` when all is well.
+/// A description of the durable state that a restarted node has lost, or `None`.
 pub(crate) type Lost = Option<String>;
 
-/// Bytes that may wait for the log.
+/// The maximum number of bytes queued for the log.
 const QUEUE_BYTES: u64 = 8 << 20;
-/// More log than any run has.
+/// The limit on retained unarchived log, larger than any run produces.
 const HOLD_BYTES: u64 = 1 << 40;
 
 type Replies = Rc<RefCell<Vec<(Ticket, Reply)>>>;
 type Opened = Rc<RefCell<Option<Result<Rc<Node>, NodeError>>>>;
 
-/// A connection from a writer or another node: answers leave with the flush, as they do on a socket.
+/// A connection from a writer or another node. As on a buffered socket, replies are sent at the flush.
 struct Connection {
     id: u64,
     waiting: RefCell<Vec<(Ticket, Reply)>>,
@@ -75,21 +75,21 @@ impl ReplySink for Connection {
     }
 }
 
-/// See the module.
+/// A simulated storage node, across all of its restarts.
 pub(crate) struct StorageNode {
     pub(crate) identity: LogIdentity,
     pub(crate) disk: Rc<SimDisk>,
-    /// It serves: neither down nor recovering.
+    /// Whether the node is serving, as opposed to down or recovering.
     pub(crate) up: bool,
-    /// Counts starts: events of an earlier life are void.
+    /// The incarnation number, raised at each start and crash. Events of earlier incarnations are ignored.
     pub(crate) life: u64,
-    /// It stands still until then.
+    /// The time until which the node is paused.
     pub(crate) resume_at: Time,
-    /// Its disk is so many times slower.
+    /// The factor by which the node's disk is slowed.
     pub(crate) slow: u64,
-    /// Why it does not start.
+    /// The error that prevents the node from starting.
     pub(crate) refuses: Option<String>,
-    /// The others.
+    /// The node's interface to other nodes.
     pub(crate) peers: Rc<SimPeers>,
     options: NodeOptions,
     health: HealthOptions,
@@ -100,19 +100,19 @@ pub(crate) struct StorageNode {
     opened: Opened,
     failed: Rc<RefCell<Option<NodeError>>>,
     replies: Replies,
-    /// While it is not up: as it was, which is what its disk must bring back.
+    /// While the node is down: its state before the crash, which recovery must restore.
     last: Store,
-    /// What was being written to the log when it died: durable or not, none was told that it is.
+    /// The log entries that were being written at the crash. They were not acknowledged and may or may not be durable.
     unheard: Vec<Entry>,
     mutant: Option<Mutant>,
-    /// Page reads that wait for their answer, for a mutant.
+    /// The unanswered page reads, tracked only for mutants.
     page_reads: sabotage::Reads,
-    /// Most records in no page that it knew of.
+    /// The peak number of pending records (records not yet in a page image).
     pub(crate) most_pending: usize,
 }
 
 impl StorageNode {
-    /// A node on an empty disk, which serves.
+    /// Creates a node on an empty disk and starts it.
     pub(crate) fn new(
         id: NodeId,
         profile: &Profile,
@@ -167,7 +167,7 @@ impl StorageNode {
         node
     }
 
-    /// Ends the process.
+    /// Crashes the process.
     pub(crate) fn crash(&mut self, crash: Crash) {
         if let Some(node) = self.node.take() {
             self.last = node.store().clone();
@@ -185,12 +185,12 @@ impl StorageNode {
         self.disk.crash(crash);
     }
 
-    /// True from [`StorageNode::start`] until it serves or refuses.
+    /// Whether [`StorageNode::start`] was called and recovery has neither succeeded nor failed yet.
     pub(crate) fn is_starting(&self) -> bool {
         self.disk.is_recovering()
     }
 
-    /// Starts the process on what the disk holds; [`NodeOut::Started`] or [`NodeOut::Refused`] ends that.
+    /// Starts recovery from the disk. It ends with [`NodeOut::Started`] or [`NodeOut::Refused`].
     pub(crate) fn start(&mut self) {
         if self.mutant == Some(Mutant::IgnoreTornGroup) {
             sabotage::believe_torn_group(&self.disk);
@@ -224,7 +224,7 @@ impl StorageNode {
                 out.push(NodeOut::Started(lost));
             }
             Err(error) => {
-                // A full device is no damage: there is no space for the first log file.
+                // A full device is not corruption: there is just no space for the first log file.
                 let full = matches!(&error, NodeError::Disk { source, .. } if source.kind() == std::io::ErrorKind::StorageFull);
                 self.refuses = (!full).then(|| error.to_string());
                 self.host.kill();
@@ -233,7 +233,7 @@ impl StorageNode {
         }
     }
 
-    /// Has the node keep the history of its groups, if the run has an archive.
+    /// Starts archiving the node's protection groups, if the run has an archive.
     fn keep_history(&self, node: &Rc<Node>) {
         let Some(shared) = self.archive.clone() else { return };
         let (host, calendar, peers) = (self.host.clone(), shared.clone(), self.peers.clone());
@@ -247,7 +247,7 @@ impl StorageNode {
         history::keep(node, keeping);
     }
 
-    /// Takes a request.
+    /// Handles a request.
     pub(crate) fn on_request(
         &mut self,
         now: Time,
@@ -257,7 +257,7 @@ impl StorageNode {
     ) {
         let Some(node) = self.node.clone() else { return };
         if let Request::Hello { cluster, node: wanted, .. } = request {
-            // The server's connections answer it themselves.
+            // In the real server the connection layer handles `Hello`.
             let LogIdentity { cluster: our_cluster, node: ours } = self.identity;
             let reply = match (cluster == our_cluster, wanted == ours) {
                 (true, true) => Reply::Hello { cluster, node: ours },
@@ -285,21 +285,21 @@ impl StorageNode {
         self.run(out);
     }
 
-    /// A connection has ended.
+    /// Notifies the node that a connection has closed.
     pub(crate) fn disconnect(&self, connection: u64) {
         if let Some(node) = &self.node {
             node.disconnect(connection);
         }
     }
 
-    /// Another node has answered.
+    /// Delivers a response from another node.
     pub(crate) fn on_answer(&mut self, now: Time, id: u64, reply: Reply, out: &mut Vec<NodeOut>) {
         self.host.set_now(now);
         self.peers.answer(id, reply);
         self.run(out);
     }
 
-    /// A timer has run out, or the disk is done with something.
+    /// Handles an expired timer or a completed disk operation.
     pub(crate) fn on_event(&mut self, now: Time, number: u64, out: &mut Vec<NodeOut>) {
         self.host.set_now(now);
         if !self.host.fire(number) {
@@ -308,7 +308,7 @@ impl StorageNode {
         self.run(out);
     }
 
-    /// Lets the process go on until all of it waits.
+    /// Runs the node's tasks until all are waiting, and collects their output.
     pub(crate) fn run(&mut self, out: &mut Vec<NodeOut>) {
         self.host.executor.run();
         self.look_at_opening(out);
@@ -332,17 +332,17 @@ impl StorageNode {
         }
     }
 
-    /// True while a log write is under way.
+    /// Whether a log write is in flight.
     pub(crate) fn is_writing(&self) -> bool {
         !self.disk.unheard_appends().is_empty()
     }
 
-    /// Requests that wait.
+    /// Returns the number of queued requests.
     pub(crate) fn queued(&self) -> usize {
         self.node.as_ref().map_or(0, |node| node.queue_len())
     }
 
-    /// Panics when a rule of the core is broken.
+    /// Panics if an invariant of the node's store is violated.
     pub(crate) fn check_invariants(&self) {
         if let Some(node) = &self.node {
             node.store().check_invariants();
@@ -356,7 +356,7 @@ impl StorageNode {
         }
     }
 
-    /// A segment's state here and its PGMRPL.
+    /// Returns the state and PGMRPL of this node's copy of a segment.
     pub(crate) fn copy(&self, segment: SegmentId) -> Option<(SegmentState, Lsn)> {
         self.with_store(|store| {
             let slot = store.segments().get(&segment)?;
@@ -364,12 +364,12 @@ impl StorageNode {
         })
     }
 
-    /// The SCL of a segment here; zero where there is none.
+    /// Returns the SCL of this node's copy of a segment, or zero if it has none.
     pub(crate) fn scl(&self, segment: SegmentId) -> Lsn {
         self.with_store(|store| store.segments().get(&segment).map_or(Lsn::ZERO, |slot| slot.segment.scl()))
     }
 
-    /// True when there is no copy here, and the page store holds nothing but the checkpoint's list of pending records.
+    /// Whether the node has no segments and its page store holds only the checkpoint's list of pending records.
     pub(crate) fn is_empty(&self) -> bool {
         let free = |node: &std::rc::Rc<Node>| {
             let (held, free) = node.page_store_bytes();
@@ -378,12 +378,12 @@ impl StorageNode {
         self.with_store(|store| store.segments().is_empty()) && self.node.as_ref().is_some_and(free)
     }
 
-    /// Log of a segment is kept above this LSN.
+    /// Returns the LSN above which this node retains the segment's log.
     pub(crate) fn log_start(&self, segment: SegmentId) -> Lsn {
         self.copy(segment).map_or(Lsn::ZERO, |(state, _)| state.log_start)
     }
 
-    /// The page as this copy has it at `at`, without asking for an epoch: for the comparison of copies.
+    /// Reads this copy's version of a page at LSN `at` without an epoch check, for comparing copies.
     pub(crate) fn page_at(&self, segment: SegmentId, page: PageId, at: Lsn) -> Result<Page, SegmentError> {
         let down = || SegmentError::Damaged { what: "the node is not up".into() };
         let node = self.node.clone().ok_or_else(down)?;
@@ -406,14 +406,14 @@ impl StorageNode {
 
 impl Drop for StorageNode {
     fn drop(&mut self) {
-        // Tasks hold the node, and the node its host.
+        // Break the reference cycle: tasks own the node, and the node owns the host that owns the tasks.
         self.node = None;
         self.host.kill();
     }
 }
 
-/// What the node had applied (so it was durable) and has no more. `unheard` may have become durable, and may have
-/// truncated or dropped a copy.
+/// Describes any state that the node had applied (and thus made durable) but lost in a restart. Entries in `unheard` may have
+/// become durable, so they may legitimately have truncated or dropped a copy.
 fn lost_since(before: &Store, after: &Store, unheard: &[Entry]) -> Lost {
     for (id, slot) in before.segments() {
         let dropped = unheard.iter().any(|e| matches!(e, Entry::Dropped(segment) if segment == id));

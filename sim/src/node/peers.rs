@@ -1,5 +1,5 @@
-//! The other storage nodes, as a node's healing tasks see them: a question becomes a message of the world, and its answer
-//! comes back as one, or never.
+//! The interface through which a node's repair tasks reach other storage nodes. Requests and responses are simulated messages,
+//! which may be lost.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,37 +18,37 @@ use super::agenda::SimHost;
 use super::sabotage;
 use crate::mutant::Mutant;
 
-/// A peer that has not answered after so long is not waited for.
+/// The timeout for a peer's response.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// A question to another node.
+/// A request to another node.
 pub(crate) struct Call {
     pub(crate) id: u64,
     pub(crate) to: NodeId,
     pub(crate) request: Request,
 }
 
-/// What the metadata service last told.
+/// The cluster state that a node last received from the metadata service.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Told {
     /// The members of each group.
     pub(crate) groups: BTreeMap<SegmentId, Membership>,
     /// Former members that may still have a copy.
     pub(crate) former: BTreeMap<SegmentId, Vec<NodeId>>,
-    /// What each volume is.
+    /// The description of each volume.
     pub(crate) volumes: Rc<BTreeMap<VolumeId, About>>,
     /// Volumes that were dropped.
     pub(crate) dropped: BTreeSet<VolumeId>,
 }
 
-/// See the module.
+/// The simulated implementation of `Peers` for one node.
 pub(crate) struct SimPeers {
     host: Rc<SimHost>,
     mutant: Option<Mutant>,
     told: RefCell<Told>,
-    /// Copies that the node says to be gone, each under a membership epoch, since the world last asked.
+    /// The copies that the node has reported as deleted, with their membership epochs, until the world collects them.
     gone: RefCell<Vec<(SegmentId, MembershipEpoch)>>,
-    /// Numbers are not used again, over all lives of the node: an answer to an earlier life finds no call.
+    /// The next call ID. IDs are not reused across restarts, so a response to an earlier incarnation matches no call.
     next: Cell<u64>,
     waiting: RefCell<BTreeMap<u64, oneshot::Sender<Reply>>>,
     asked: RefCell<Vec<Call>>,
@@ -67,39 +67,39 @@ impl SimPeers {
         }
     }
 
-    /// The metadata service tells.
+    /// Stores an update from the metadata service.
     pub(crate) fn learn(&self, told: Told) {
         self.told.replace(told);
     }
 
-    /// What the metadata service has told of a volume.
+    /// Returns the last received description of a volume.
     pub(crate) fn about(&self, volume: VolumeId) -> Option<About> {
         self.told.borrow().volumes.get(&volume).cloned()
     }
 
-    /// What the node has to tell the metadata service.
+    /// Removes and returns the deleted copies that must be reported to the metadata service.
     pub(crate) fn take_gone(&self) -> Vec<(SegmentId, MembershipEpoch)> {
         self.gone.take()
     }
 
-    /// Questions since the world last asked.
+    /// Removes and returns the requests that have not been sent yet.
     pub(crate) fn take(&self) -> Vec<Call> {
         self.asked.take()
     }
 
-    /// An answer has come; a late one is dropped.
+    /// Delivers a response to its waiting task. A late response is dropped.
     pub(crate) fn answer(&self, id: u64, mut reply: Reply) {
         let waiting = self.waiting.borrow_mut().remove(&id);
         if let Some(waiting) = waiting {
             if let Some(mutant) = self.mutant {
                 sabotage::answer(mutant, &mut reply);
             }
-            // The task may have given up.
+            // The task may have timed out.
             let _ = waiting.send(reply);
         }
     }
 
-    /// The process ends. The next one knows nothing until it is told.
+    /// Clears the state when the process dies. The next incarnation knows nothing until its first metadata update.
     pub(crate) fn kill(&self) {
         self.told.take();
         self.waiting.borrow_mut().clear();
@@ -145,7 +145,7 @@ impl Peers for SimPeers {
         Box::pin(std::future::ready(()))
     }
 
-    /// The metadata service tells every node ten times a second anyway.
+    /// Does nothing, because the simulated metadata service updates every node ten times a second.
     fn refresh(&self) {}
 
     fn call(&self, node: NodeId, request: Request) -> LocalFuture<'_, Result<Reply, PeerError>> {

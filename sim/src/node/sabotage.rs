@@ -1,5 +1,5 @@
-//! Bugs of a storage node that are put back from outside: into what it is asked, what it answers, and what stands on its
-//! disk. The node's own code knows nothing of them.
+//! Injects storage node bugs from outside, by altering the node's requests, replies and disk contents. The node's own code is
+//! unaware of them.
 
 use bytes::Bytes;
 use sextant_redo::wire::{Append, Epochs, PageResult, Reply, Request, SegmentError};
@@ -11,7 +11,7 @@ use sextant_segment_store::log::{self, FileHeader, GroupHeader};
 use crate::disk::SimDisk;
 use crate::mutant::Mutant;
 
-/// Bytes in front of a group's entries, and of a log file's first group.
+/// The sizes of a log group's header and of a log file's header, in bytes.
 const GROUP_HEADER: usize = 40;
 const FILE_HEADER: usize = 4096;
 
@@ -24,14 +24,14 @@ pub(super) fn request(mutant: Mutant, store: &Store, request: &mut Request) {
     }
 }
 
-/// What the node is told in front of a request.
+/// Returns a forged request to deliver just before `request`, if the mutant needs one.
 pub(super) fn before(mutant: Mutant, store: &Store, request: &Request) -> Option<Request> {
     let (Mutant::ArchiveAboveVdl, Request::Archive { segment }) = (mutant, request) else { return None };
     let state = store.segments().get(segment)?.segment.state();
     Some(Request::Advance { segment: *segment, epochs: state.epochs, vdl: state.scl, pgmrpl: Lsn::ZERO })
 }
 
-/// Changes an answer on its way out; `reads_page` says what was asked.
+/// Alters an outgoing reply. `reads_page` is true if it answers a page read.
 pub(super) fn reply(mutant: Mutant, store: &Store, reads_page: bool, reply: &mut Reply) {
     match (mutant, &mut *reply) {
         (Mutant::AckHighest, Reply::Appended { segment, scl }) => {
@@ -53,7 +53,7 @@ pub(super) fn reply(mutant: Mutant, store: &Store, reads_page: bool, reply: &mut
     }
 }
 
-/// Changes what a peer answers, before the node hears it.
+/// Alters a peer's response before the node receives it.
 pub(super) fn answer(mutant: Mutant, reply: &mut Reply) {
     match (mutant, reply) {
         (Mutant::CopyOverwrites, Reply::Pages(part)) => {
@@ -75,15 +75,15 @@ pub(super) fn answer(mutant: Mutant, reply: &mut Reply) {
     }
 }
 
-/// True when an answer to this request is a page.
+/// Whether the request reads a single page.
 pub(super) fn reads_page(request: &Request) -> bool {
     matches!(request, Request::ReadPage { .. })
 }
 
-/// Whose page is being read.
+/// The tickets of page reads in progress.
 pub(super) type Reads = std::collections::BTreeSet<Ticket>;
 
-/// The entries of the groups in a log write.
+/// Decodes the log entries in a log write.
 pub(super) fn entries(bytes: &[u8]) -> Vec<Entry> {
     groups(bytes).into_iter().flat_map(|(at, header)| located(bytes, at, header)).map(|(_, e)| e).collect()
 }
@@ -103,7 +103,7 @@ fn located(bytes: &[u8], at: usize, header: GroupHeader) -> Vec<(usize, Entry)> 
     found
 }
 
-/// Writes epochs of zero where a log write holds epochs: they are promised and not kept.
+/// Zeroes the epochs in a log write, so that the node acknowledges epochs that it does not persist.
 pub(crate) fn forget_epochs(bytes: &mut [u8]) {
     let Some((at, header)) = groups(bytes) else { return };
     for (mut place, entry) in located(bytes, at, header) {
@@ -117,7 +117,7 @@ pub(crate) fn forget_epochs(bytes: &mut [u8]) {
     header.encode(&mut bytes[at..]);
 }
 
-/// Makes the checksum of a torn group right.
+/// Recomputes the checksum of a torn log group, so that recovery accepts it.
 pub(super) fn believe_torn_group(disk: &SimDisk) {
     let names = disk.list().unwrap_or_default();
     let mut files: Vec<(u32, String)> =

@@ -1,5 +1,5 @@
-//! The writer goes on logging while not one copy answers. It must stop at VDL + LAL: the next opening voids that much,
-//! and a batch above its range that comes late would be taken for live. Pins the mutant `no-allocation-limit`.
+//! The writer keeps logging while no copy responds. It must stop at VDL + LAL, because the next recovery truncates only that far
+//! and a late batch above that range would be treated as valid. Detects the mutant `no-allocation-limit`.
 
 use sextant_redo::wire::Request;
 

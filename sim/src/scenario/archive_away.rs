@@ -1,5 +1,5 @@
-//! The archive is away while storage nodes log more than they keep. What it lacks must stay with them until it is back. Pins the mutant
-//! `free-unarchived-log`.
+//! The archive is unavailable while storage nodes receive more log than they normally retain. They must keep the unarchived log
+//! until the archive returns. Detects the mutant `free-unarchived-log`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;

@@ -1,4 +1,5 @@
-//! Writers die while runs are made, with log under way that the next opening makes void. No void record may come into the archive.
+//! Writers die while archive runs are being written, with log in flight that the next recovery truncates. No truncated record may
+//! reach the archive.
 
 use super::{Scenario, Step};
 use crate::schedule::{MS, SECOND};

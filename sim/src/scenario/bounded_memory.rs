@@ -1,15 +1,15 @@
-//! Storage nodes have room for few records that are in no page, and a reader holds an old read point now and then, so that no
-//! pages can be made. Log must wait at the nodes then and no memory be taken for it, and all must go on once the reader is
-//! gone: the writer has to tell so by itself, for no batch of it is taken that could. Pins the mutants `take-all-log` and
-//! `tell-nothing`.
+//! Storage nodes have memory for only a few pending records, and a reader sometimes holds an old read point, which prevents
+//! writing page images. The nodes must then delay appends instead of using more memory, and resume when the reader finishes. The
+//! writer must report the new minimum read point separately, because no batch that could carry it is accepted. Detects the mutants
+//! `take-all-log` and `tell-nothing`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
 use crate::schedule::MS;
 
-/// Records that a node may know of that are in no page.
+/// A node's limit on pending records.
 const ROOM: usize = 60;
-/// Those, and a batch of each of two groups at most.
+/// The pending record limit, plus at most one batch for each of two groups.
 const BOUND: usize = 3 * ROOM;
 
 pub(super) const SCENARIO: Scenario = Scenario {
@@ -20,7 +20,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         profile.pending_records_max = ROOM;
         profile.snapshots = true;
         profile.commit_gap = MS;
-        // Batches are small because of that.
+        // This limit keeps batches small.
         profile.commits_waiting = 20;
     },
     steps: || {

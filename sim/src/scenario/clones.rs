@@ -1,5 +1,5 @@
-//! A clone of now, a clone of that one's past, and a copied clone of the second. Each source is written on meanwhile, and dropped in the
-//! end: some pages of the last one come through all three archives.
+//! Creates a clone of the current state, a clone of that clone's past, and a full copy of the second clone. Each source keeps
+//! being written and is finally dropped. Some pages of the last volume are resolved through all three sources' archives.
 
 use sextant_redo::Copying;
 

@@ -1,6 +1,6 @@
-//! Three nodes start while the metadata service cannot be asked: they know of no volume, and keep their copies. Then the lease
-//! lapses and the volume is dropped, while the writer, cut off from the metadata service, goes on appending and one node is
-//! away. In the end nothing is left on any node, nor of the writer. Pins the mutant `drop-unnamed`.
+//! Three nodes start while the metadata service is unreachable. They know of no volume but must keep their copies. Then the lease
+//! expires and the volume is dropped, while one node is down and the writer, partitioned from the metadata service, keeps
+//! appending. In the end no node has any data and the writer has exited. Detects the mutant `drop-unnamed`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;

@@ -1,5 +1,5 @@
-//! Batches reach the copies unevenly, then one opening after the other dies, each a few answers later than the one
-//! before. Dying at any point of an opening changes nothing: what was acknowledged is found by the last one.
+//! Batches reach only some copies, and then successive writers die during recovery, each a few responses later than the previous
+//! one. A crash at any point of recovery must be harmless: the last writer finds every acknowledged commit.
 
 use sextant_redo::wire::Request;
 

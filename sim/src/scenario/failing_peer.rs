@@ -1,6 +1,6 @@
-//! A copy was away and its peers do not hear it, so the writer must copy log to it; the peer that is asked first cannot read
-//! its disk. Another one must be asked. Pins the find of seeds 246 and 310 (`volume/src/driver/join.rs`: the same damaged
-//! peer was asked for ever) and the mutant `ask-the-same-peer`.
+//! A copy was down and cannot reach its peers, so the writer must copy log to it. The first peer that the writer tries cannot read
+//! its disk, so it must try another. This is a regression test for seeds 246 and 310 (`volume/src/driver/join.rs` retried the same
+//! damaged peer forever), and detects the mutant `ask-the-same-peer`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;

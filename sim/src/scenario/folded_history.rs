@@ -1,5 +1,5 @@
-//! Many small runs are folded into one, and pages are swept again and again. Pages of the past come out of both. Pins the mutants
-//! `image-older-than-run` and `fold-drops-records`.
+//! Many small archive runs are merged into one, and page images are archived repeatedly. Past page versions must be correct after
+//! both. Detects the mutants `image-older-than-run` and `fold-drops-records`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
@@ -12,10 +12,10 @@ pub(super) const SCENARIO: Scenario = Scenario {
     profile: |profile| {
         profile.archive = true;
         profile.groups = 1;
-        // Many of them stay as they are from one run to the next.
+        // With this many pages, many are unchanged from one archive run to the next.
         profile.pages_per_pg = 24;
         profile.commit_gap = 40 * MS;
-        // A sweep every few seconds.
+        // At this clock rate, page images are swept into the archive every few seconds.
         profile.calendar = 600;
         profile.fault_time = 120 * SECOND;
     },

@@ -1,6 +1,6 @@
-//! Nodes 0 and 1 keep log that an opening voided without them. Many openings follow, each of which adds a truncation range: those
-//! that void nothing must be forgotten, and the one that does must stay, for node 0 reads its log again when it starts. Pins the
-//! mutant `forget-ranges-early`.
+//! Nodes 0 and 1 hold log that a recovery truncated in their absence. Many more recoveries follow, each adding a truncation range.
+//! Ranges that cover no records must be forgotten, but the one that does must stay, because node 0 rereads its log at startup.
+//! Detects the mutant `forget-ranges-early`.
 
 use sextant_redo::wire::Request;
 
@@ -16,10 +16,10 @@ pub(super) const SCENARIO: Scenario = Scenario {
     catches: &[Mutant::ForgetEarly],
     profile: |profile| {
         profile.groups = 1;
-        // Most pages are changed seldom, so their records are in no image when node 0 starts again.
+        // Most pages change rarely, so their records are not in a page image yet when node 0 restarts.
         profile.pages_per_pg = 60;
         profile.pending_records_max = 100;
-        // A checkpoint follows every image, and the log behind it is read from its beginning.
+        // A checkpoint then follows every page image, and the log after it is read from its beginning.
         profile.map_blocks_max = 1;
         profile.fault_time = 90 * SECOND;
     },
@@ -66,7 +66,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     },
 };
 
-/// The writer commits, comes to rest and is killed: nothing is left that is not durable.
+/// Returns the steps in which the writer commits, goes idle and is killed, leaving only durable log.
 fn an_opening() -> [Step; 2] {
     [
         Step::new("the client rests", |w| w.is_serving() && w.acked_since() > 10, |w| w.stop_work()),

@@ -1,5 +1,5 @@
-//! Two copies miss some batches and get later ones, then two others get none. What lies behind a hole does not count: commits
-//! must wait until the writer has sent again what the first two lack. Pins the mutant `ack-highest`.
+//! Two copies miss some batches but receive later ones, and then two other copies receive none. Log after a gap does not count
+//! toward a quorum, so commits must wait until the writer has resent the missing batches. Detects the mutant `ack-highest`.
 
 use sextant_redo::wire::Request;
 
@@ -10,7 +10,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     name: "holes",
     shows: "a copy with a hole counts up to the hole, and is sent again what it lacks",
     catches: &[Mutant::AckHighest],
-    // They would fill one another's holes.
+    // Otherwise the nodes would fill each other's gaps.
     profile: |profile| profile.peers_silent = true,
     steps: || {
         vec![

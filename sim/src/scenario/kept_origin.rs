@@ -1,5 +1,5 @@
-//! The source of a clone is written on until its window has long passed the point at which the clone began. Pins the mutant
-//! `origin-not-kept`.
+//! The source of a clone keeps being written until the clone's branch point is far outside its retention window. Detects the
+//! mutant `origin-not-kept`.
 
 use sextant_redo::Copying;
 
@@ -16,7 +16,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         profile.archive = true;
         profile.groups = 1;
         profile.commit_gap = 100 * MS;
-        // A day takes 9 seconds.
+        // A wall-clock day takes 9 simulated seconds.
         profile.calendar = 10_000;
         profile.scrub_seldom();
         profile.fault_time = 60 * SECOND;

@@ -1,6 +1,6 @@
-//! Nodes 0 and 1 hear no batches, and none hears that the last commits are durable, when the writer dies. The next opening sees
-//! these two and two complete copies: it must follow the records of a complete one, or it misses what was acknowledged. Pins the
-//! mutant `chain-from-a-lagging-copy`.
+//! The writer dies while nodes 0 and 1 are missing batches and no node knows that the last commits are durable. The next recovery
+//! reaches these two nodes and two complete copies. It must follow the records of a complete copy, or it loses acknowledged
+//! commits. Detects the mutant `chain-from-a-lagging-copy`.
 
 use sextant_redo::wire::Request;
 
@@ -11,7 +11,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     name: "lagging-copies",
     shows: "an opening finds the last commits where half of the copies that it sees lack them",
     catches: &[Mutant::LaggingChain],
-    // They would bring one another up to date.
+    // Otherwise the nodes would bring each other up to date.
     profile: |profile| profile.peers_silent = true,
     steps: || {
         vec![

@@ -1,5 +1,5 @@
-//! Group 0 is archived while group 1, which is written as well, has no list yet. A clone that is wanted meanwhile must wait. It once began
-//! at a point of group 0's, with zero pages in group 1.
+//! Group 0 is archived while group 1, which is also written, has no archive list yet. A clone requested meanwhile must wait.
+//! Otherwise it would start at an archived LSN of group 0, with zero pages in group 1.
 
 use sextant_redo::{Copying, Lsn, PgId};
 

@@ -1,5 +1,5 @@
-//! A writer stands still with batches under way to every copy, another one opens the volume and commits, the first one
-//! wakes up and goes on; nothing but its batches gets through. The door must be closed to it everywhere. Pins `no-epoch-check`.
+//! A writer is paused with batches in flight to every copy, and another writer opens the volume and commits. The first writer then
+//! resumes, and only its batches get through. Every copy must reject them. Detects the mutant `no-epoch-check`.
 
 use sextant_redo::wire::Request;
 

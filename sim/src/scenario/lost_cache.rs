@@ -1,6 +1,6 @@
-//! Node 0 has room for little log and loses power again and again, each time behind new checkpoints. What a checkpoint names must
-//! be on the disk for good, and so must the checkpoint before what it frees is used again. Pins the mutants `pages-not-flushed`
-//! and `checkpoint-not-durable`.
+//! Node 0 retains little log and repeatedly loses power, each time after new checkpoints. Everything that a checkpoint refers to
+//! must be durable, and the checkpoint must be durable before the space that it frees is reused. Detects the mutants
+//! `pages-not-flushed` and `checkpoint-not-durable`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
@@ -17,7 +17,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         profile.log_budget_files = 2;
         profile.pending_records_max = 100;
         profile.pages_per_pg = 8;
-        // So that few records wait for the nodes' little memory at once.
+        // Limit the records that are queued at once for the nodes' small memory.
         profile.commits_waiting = 20;
         profile.fault_time = 60 * SECOND;
     },

@@ -1,6 +1,6 @@
-//! Of three full segments two are away, each in a zone of its own, while the volume is written with one of them and the three
-//! tails. Then the zone of the third is lost with it, as the two come back. What was acknowledged meanwhile is in no page and
-//! on no full segment that is there: tails must have kept it. Pins the mutant `tail-frees-early`.
+//! Two of three full segments, in different zones, are down while the volume is written to the third and to the three tail
+//! segments. Then the third's zone is lost just as the other two return. The commits acknowledged meanwhile are on no available
+//! full segment, so the tail segments must have retained them. Detects the mutant `tail-frees-early`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
@@ -43,7 +43,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     },
 };
 
-/// One group whose full segments are those of nodes 0, 2 and 4, on nodes that keep little log.
+/// Configures one group with full segments on nodes 0, 2 and 4, and nodes that retain little log.
 pub(super) fn small_log_with_tails(profile: &mut Profile) {
     profile.segments = sextant_redo::Segments::FullTail;
     profile.groups = 1;

@@ -1,6 +1,6 @@
-//! The metadata leader applies a grant and dies before it answers. The next leader waits a lease out that it knows nothing
-//! about; the writer asks again and is granted a later epoch. The epoch in between has no writer and no opening, and does
-//! no harm. Pins `lease-instead-of-epoch`.
+//! The metadata leader applies a grant and dies before responding. The next leader waits for the unknown lease to expire, and the
+//! writer retries and is granted a later epoch. The skipped epoch has no writer and no recovery, and must be harmless. Detects the
+//! mutant `lease-instead-of-epoch`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;

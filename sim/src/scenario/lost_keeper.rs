@@ -1,5 +1,5 @@
-//! The node that keeps the history of a group dies between storing a run and making the list that names it. Another copy has to take
-//! over, with the same log.
+//! The node that archives a group dies after storing a run but before writing the list that refers to it. Another copy must take
+//! over and archive the same log.
 
 use super::{Scenario, Step};
 use crate::schedule::{MS, SECOND};

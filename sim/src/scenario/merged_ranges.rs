@@ -1,6 +1,6 @@
-//! A batch reaches nodes 0 and 1. The first opening does not see them, finds the batch nowhere, tells node 2 alone that
-//! it is void, and dies. The second opening sees 0 and 1, not 2: it keeps the batch and makes it durable. So the range on
-//! node 2 belongs to an opening that never came through, and must go: a list replaces, it is not added. Pins the mutant
+//! A batch reaches only nodes 0 and 1. The first recovery cannot reach them, records a truncation of the batch on node 2 only, and
+//! dies. The second recovery reaches 0 and 1 but not 2, so it keeps the batch and makes it durable. The range on node 2 belongs to
+//! a recovery that never completed and must be removed: a new truncation list replaces the old one. Detects the mutant
 //! `merge-ranges`.
 
 use sextant_redo::VolumeEpoch;
@@ -16,7 +16,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     catches: &[Mutant::MergeRanges],
     profile: |profile| {
         profile.groups = 1;
-        // They would tell node 2 the newest list before the writer does.
+        // Otherwise the peers would send node 2 the latest truncation list before the writer does.
         profile.peers_silent = true;
     },
     steps: || {

@@ -1,9 +1,9 @@
-//! Scripted runs: a fixed, quiet world in which given faults strike at given moments of the protocol. For what random
-//! seeds meet too rarely, and for every bug that was found.
+//! Scripted runs, which inject specific faults at specific points of the protocol into an otherwise fault-free world. They cover
+//! cases that random seeds rarely reach, and every bug that was found.
 //!
-//! A scenario is a profile and steps. A step waits for its moment, acts, and makes room for the next; when all are done,
-//! the run goes on like a seed's: everything is healed, commits, converges and is compared. A script that does not come
-//! to its end shows nothing, so that is a failure of its own.
+//! A scenario is a profile and a sequence of steps. Each step waits for its condition and then acts. After the last step the run
+//! continues like a seeded one: all faults end, commits resume, and the copies converge and are verified. A script that does not
+//! finish proves nothing, so that is a failure too.
 
 mod allocation_limit;
 mod archive_away;
@@ -50,27 +50,27 @@ use crate::mutant::Mutant;
 use crate::profile::Profile;
 use crate::world::World;
 
-/// See the module.
+/// A scripted run.
 pub struct Scenario {
-    /// Its name on the command line.
+    /// The scenario's command-line name.
     pub name: &'static str,
-    /// What it shows.
+    /// The property that the scenario demonstrates.
     pub shows: &'static str,
-    /// Bugs put back that it must catch.
+    /// The mutants that the scenario must detect.
     pub catches: &'static [Mutant],
-    /// Changes the quiet profile.
+    /// Adjusts the fault-free base profile.
     pub(crate) profile: fn(&mut Profile),
-    /// What happens, in order.
+    /// Returns the script's steps, in order.
     pub(crate) steps: fn() -> Vec<Step>,
 }
 
-/// See the module.
+/// One step of a scenario: a condition and an action.
 pub(crate) struct Step {
-    /// What it does, for the trace.
+    /// The step's description in the trace.
     pub(crate) what: &'static str,
-    /// Its moment.
+    /// The condition that triggers the step.
     pub(crate) when: fn(&World) -> bool,
-    /// What happens then.
+    /// The action to perform when the condition holds.
     pub(crate) act: fn(&mut World),
 }
 
@@ -80,7 +80,7 @@ impl Step {
     }
 }
 
-/// All of them.
+/// All scenarios.
 pub const ALL: &[&Scenario] = &[
     &allocation_limit::SCENARIO,
     &archive_away::SCENARIO,
@@ -124,7 +124,7 @@ pub const ALL: &[&Scenario] = &[
     &void_log::SCENARIO,
 ];
 
-/// The scenario of that name.
+/// Returns the scenario called `name`.
 #[must_use]
 pub fn named(name: &str) -> Option<&'static Scenario> {
     ALL.iter().find(|scenario| scenario.name == name).copied()

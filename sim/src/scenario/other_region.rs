@@ -1,6 +1,7 @@
-//! A volume follows one that was opened three times, from a point before the leaps of its LSNs. Before the first leap one node alone gets
-//! the follower's log, and its writer dies: the next opening must void all of that, and the same LSNs are logged again. It catches up,
-//! takes log as it is written, and is promoted. Pins the mutant `follow-over-a-jump`.
+//! A follower replicates a volume that was opened three times, starting before the resulting LSN jumps. Before the first jump,
+//! only one node receives the follower's log and the follower's writer dies. The next recovery must truncate that log, and the
+//! same LSNs are logged again. The follower then catches up, streams new log, and is promoted. Detects the mutant
+//! `follow-over-a-jump`.
 
 use sextant_redo::wire::Request;
 
@@ -17,7 +18,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         profile.archive = true;
         profile.commit_gap = 20 * MS;
         profile.calendar = 10;
-        // They would pass the log on.
+        // Otherwise the nodes would gossip the log to each other.
         profile.peers_silent = true;
         profile.fault_time = 30 * SECOND;
     },

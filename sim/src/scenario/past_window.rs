@@ -1,5 +1,5 @@
-//! The calendar runs fast, so that what is older than the window goes while the volume is written. Pins the mutant
-//! `delete-before-floor`.
+//! The wall clock runs fast, so that archive runs leave the retention window and are deleted while the volume is written. Detects
+//! the mutant `delete-before-floor`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
@@ -13,7 +13,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         profile.archive = true;
         profile.groups = 1;
         profile.commit_gap = 50 * MS;
-        // A day takes 43 seconds.
+        // A wall-clock day takes 43 simulated seconds.
         profile.calendar = 2_000;
         profile.fault_time = 200 * SECOND;
     },

@@ -1,5 +1,5 @@
-//! A volume is restored out of the archive as of a point behind which there was more. It logs the pages that it has from there, gives
-//! its origin up, and all is played on it once more. Pins the mutants `end-origin-early` and `branch-begins-too-low`.
+//! A volume is restored from the archive to an LSN before the end of its log. The restored volume logs its initial pages and
+//! releases its origin, and then the script runs again on it. Detects the mutants `end-origin-early` and `branch-begins-too-low`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;

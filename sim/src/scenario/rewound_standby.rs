@@ -1,5 +1,5 @@
-//! An engine waits for the writer's lease when the volume is rewound. It knows the volume by its id, and is granted what the rewind left
-//! behind. It must not serve that under the name.
+//! A standby engine is waiting for the writer's lease when the volume is rewound. It refers to the volume by ID, so it is granted
+//! the old volume, which it must not serve under the original name.
 
 use super::{Scenario, Step};
 use crate::schedule::{MS, SECOND};

@@ -1,5 +1,6 @@
-//! A volume is rewound while its writer is cut off from the metadata service, and goes on. Nothing of that may show under the name. Then
-//! the rewind is undone while that writer still runs: the volume must have all that it acknowledged, and close the door to it.
+//! A volume is rewound while its writer is partitioned from the metadata service and keeps writing. None of those writes may
+//! appear in the rewound volume. The rewind is then undone while that writer still runs: the old volume must have all of its
+//! acknowledged commits, and must fence it.
 
 use super::{Scenario, Step};
 use crate::schedule::MS;

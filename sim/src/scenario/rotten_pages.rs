@@ -1,5 +1,5 @@
-//! All page images of node 0 go bad, and no client reads there: scrubbing must find them and get others from its peers. Pins
-//! the mutant `scrub-sees-nothing`.
+//! All page images on node 0 are corrupted, and no client reads from that node. Scrubbing must find them and replace them with its
+//! peers' images. Detects the mutant `scrub-sees-nothing`.
 
 use sextant_redo::wire::Request;
 

@@ -1,7 +1,7 @@
-//! Mini-transactions over two groups, of which one hears nothing: the half that arrived is complete in its group and in
-//! the volume up to the first record that is missing, and still the client may not be answered, nor may an opening keep the half.
-//! Again and again, for only some mini-transactions begin with the half that arrives. Pins `ack-before-the-mtr-ends` and
-//! `vdl-inside-mtr`.
+//! Mini-transactions span two groups, of which one receives nothing. The half that arrived is complete in its group, and in the
+//! volume up to the first missing record. Even so, the commit must not be acknowledged and recovery must not keep that half. The
+//! script repeats, because only some mini-transactions begin with the half that arrives. Detects the mutants
+//! `ack-before-the-mtr-ends` and `vdl-inside-mtr`.
 
 use sextant_redo::PgId;
 use sextant_redo::wire::Request;

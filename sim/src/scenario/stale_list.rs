@@ -1,5 +1,6 @@
-//! A keeper's list is on its way for minutes. Another copy takes over, makes a list of the same number, and deletes it an hour later. So
-//! the first one finds its number free, and must not go on from there. Pins the mutant `count-old-list-number`.
+//! An archiver's list upload is delayed for minutes. Another copy takes over, writes a list with the same number, and deletes it
+//! an hour later. The delayed upload then succeeds, but the first archiver must not continue from that list. Detects the mutant
+//! `count-old-list-number`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
@@ -13,7 +14,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         profile.archive = true;
         profile.groups = 1;
         profile.commit_gap = SECOND;
-        // An hour takes 12 seconds.
+        // A wall-clock hour takes 12 simulated seconds.
         profile.calendar = 300;
         profile.scrub_seldom();
         profile.fault_time = 600 * SECOND;

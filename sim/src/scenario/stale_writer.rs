@@ -1,5 +1,5 @@
-//! A writer stands still until another one has committed, and nothing reaches it when it wakes up: neither storage nor the metadata
-//! service can tell it that it was replaced. Its lease has ended by its own clock, so it must show nothing. Pins the mutant
+//! A writer is paused until another writer has committed. When it resumes, it can reach neither storage nor the metadata service,
+//! so it cannot learn that it was replaced. Its lease has expired by its own clock, so it must not serve reads. Detects the mutant
 //! `endless-lease`.
 
 use sextant_redo::VolumeEpoch;
@@ -48,7 +48,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     },
 };
 
-/// The epoch of the writer that sends a request.
+/// Returns the epoch of the writer that sent `request`.
 fn sender(request: &Request) -> Option<VolumeEpoch> {
     match request {
         Request::Append(Append { epochs, .. })

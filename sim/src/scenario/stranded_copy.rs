@@ -1,5 +1,5 @@
-//! Node 5 is away for longer than the others keep log, and no writer reaches it when it is back: it must take a copy of
-//! pages from its peers, then the log above it, while the volume is written to. Pins the mutant `copy-overwrites`.
+//! Node 5 is down for longer than its peers retain log, and no writer reaches it afterwards. It must copy pages and then the later
+//! log from its peers while the volume is being written. Detects the mutant `copy-overwrites`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;

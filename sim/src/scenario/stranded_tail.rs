@@ -1,6 +1,6 @@
-//! The tail on node 3 is away for longer than the others keep log, and no writer reaches it when it is back: there are no pages
-//! for it to copy, so it must begin where the full segments have the rest. Before that one full segment is away as well, and
-//! as long as it is the tail must not begin: what that one has is not known.
+//! The tail segment on node 3 is down for longer than its peers retain log, and no writer reaches it afterwards. A tail has no
+//! pages to copy, so it must restart its log at an LSN that all full segments have reached. While one full segment is also down,
+//! the tail must wait, because that segment's position is unknown.
 
 use super::lost_full_segments::small_log_with_tails;
 use super::{Scenario, Step};

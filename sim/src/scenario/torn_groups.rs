@@ -1,5 +1,5 @@
-//! Node 0 loses power in the middle of a log write, again and again. What is torn was never acknowledged: recovery must
-//! drop it whole, and start. Pins the mutant `ignore-torn-group`.
+//! Node 0 repeatedly loses power during a log write. A torn group was never acknowledged, so recovery must discard all of it and
+//! start. Detects the mutant `ignore-torn-group`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
@@ -13,11 +13,11 @@ pub(super) const SCENARIO: Scenario = Scenario {
     catches: &[Mutant::IgnoreTornGroup],
     profile: |profile| {
         profile.sector = 512;
-        // Many commits go into one write, so that there is much to tear.
+        // Slow writes batch many commits each, so there is more to tear.
         profile.write_time = 10 * MS;
         profile.mtr_pages = 6;
         profile.commit_gap = MS;
-        // The writer comes back to a node that breaks all the time after a second only.
+        // The writer waits a second before it reconnects to a node that keeps failing.
         profile.fault_time = 90 * SECOND;
     },
     steps: || {

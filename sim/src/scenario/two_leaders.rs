@@ -1,5 +1,5 @@
-//! The metadata group has a new leader, and the old one has not noticed: for a while requests reach both. Only the one
-//! with the quorum may answer, or a superseded writer would be told that it still holds the volume. Pins the mutant
+//! The metadata group has a new leader that the old one has not noticed, and for a while requests reach both. Only the leader with
+//! a quorum may respond, or a replaced writer would be told that it still holds the volume. Detects the mutant
 //! `meta-without-quorum`.
 
 use super::{Scenario, Step};

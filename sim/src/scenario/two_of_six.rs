@@ -1,6 +1,6 @@
-//! A batch reaches two of six copies; the writer is killed; both copies are away while the next writer opens the volume,
-//! finds the batch nowhere and writes on. When they come back, what they hold is void and must never be seen. Pins
-//! the mutant `no-truncation`.
+//! A batch reaches two of six copies and the writer is killed. Both copies are down while the next writer recovers the volume
+//! without the batch and continues. When they return, the batch is truncated and must never be visible. Detects the mutant
+//! `no-truncation`.
 
 use sextant_redo::wire::Request;
 

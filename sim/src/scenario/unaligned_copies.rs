@@ -1,7 +1,7 @@
-//! A batch reaches nodes 0 and 1. An opening that does not see them voids it, comes through, and its writer dies before it
-//! writes anything. So for the next opening 0 and 1 are the most complete copies, by records that are void: it must give
-//! them the newest list of ranges before it counts what they have. One that does not chooses records that are void, finds
-//! no copy that has them once all know the ranges, and has to open again: caught by time. Pins the mutant `no-align`.
+//! A batch reaches only nodes 0 and 1. A recovery that cannot reach them truncates it and completes, and that writer dies before
+//! writing anything. To the next recovery, 0 and 1 look like the most complete copies because of their truncated records, so it
+//! must send them the latest truncation list before it compares copies. Otherwise it chooses truncated records, later finds no
+//! copy that has them, and must start over, which exceeds the scenario's time limit. Detects the mutant `no-align`.
 
 use sextant_redo::wire::Request;
 
@@ -15,7 +15,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     catches: &[Mutant::NoAlign],
     profile: |profile| {
         profile.fault_time = 3 * SECOND;
-        // They would tell each other what is void.
+        // Otherwise the nodes would gossip the truncation ranges.
         profile.peers_silent = true;
     },
     steps: || {

@@ -1,6 +1,6 @@
-//! Log reaches the keeper alone, which is asked to archive. It loses power, and an opening voids that log. Back again the keeper hears the
-//! new writer, but for a while not its truncation list. The void log must never come into the archive. Pins the mutants
-//! `archive-above-vdl` and `past-from-uncleared-copy`.
+//! Log reaches only the archiving node, which is asked to archive. That node loses power, and a recovery truncates the log. After
+//! its restart the node receives requests from the new writer, but for a while not the truncation list. The truncated log must
+//! never reach the archive. Detects the mutants `archive-above-vdl` and `past-from-uncleared-copy`.
 
 use sextant_redo::VolumeEpoch;
 use sextant_redo::wire::Request;
@@ -13,7 +13,7 @@ fn reaches_only<const KEEPER: usize>(node: usize, request: &Request) -> bool {
     node != KEEPER && matches!(request, Request::Append(_))
 }
 
-/// By the keeper's node.
+/// Request filters that let appends reach only one node, indexed by that node.
 const LOG_FOR_ONE: [fn(usize, &Request) -> bool; 6] = [
     reaches_only::<0>,
     reaches_only::<1>,
@@ -30,10 +30,10 @@ pub(super) const SCENARIO: Scenario = Scenario {
     profile: |profile| {
         profile.archive = true;
         profile.groups = 1;
-        // Many of them stay as they are from one run to the next.
+        // With this many pages, many are unchanged from one archive run to the next.
         profile.pages_per_pg = 24;
         profile.commit_gap = 50 * MS;
-        // They would pass the log on, and tell each other what is void.
+        // Otherwise the nodes would gossip the log and the truncation ranges.
         profile.peers_silent = true;
     },
     steps: || {

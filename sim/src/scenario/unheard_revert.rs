@@ -1,7 +1,6 @@
-//! An operator takes a replacement back in the very moment in which the writer has reported that the successor is up to
-//! date, and the client rests. The writer asks to finish what is no longer under way, and is refused: it must look what the members are now. Pins
-//! the find of seed 127 (`volume/src/driver/members.rs`: the refused step was repeated for ever) and the mutant
-//! `repeat-a-refused-step`.
+//! An operator reverts a replacement just after the writer has reported the new copy as up to date, while the client is idle. The
+//! writer's request to finish the replacement is rejected, so it must refresh the membership. This is a regression test for seed
+//! 127 (`volume/src/driver/members.rs` retried the rejected step forever), and detects the mutant `repeat-a-refused-step`.
 
 use sextant_redo::MembershipEpoch;
 

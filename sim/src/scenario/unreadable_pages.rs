@@ -1,5 +1,5 @@
-//! The disk of node 0 reads nothing any more, and clients can ask for pages only there. It has to say that a page is damaged, not
-//! to make one up. Pins the mutant `serve-unchecked`.
+//! All reads from the disk of node 0 fail, and page requests reach only that node. It must report the pages as damaged instead of
+//! returning wrong contents. Detects the mutant `serve-unchecked`.
 
 use sextant_redo::wire::Request;
 

@@ -1,7 +1,6 @@
-//! Batches of group 0 are lost on all links while those of group 1 arrive; then the writer is killed. Batches may carry
-//! only a VDL that the writer knows to be durable: an opening starts from the highest VDL that any copy heard of, so one
-//! that runs ahead hides the hole. Again and again, for not each time a batch of both groups is under way. Pins the mutant
-//! `vdl-ahead`.
+//! All batches of group 0 are lost while those of group 1 arrive, and then the writer is killed. A batch may carry only a VDL that
+//! the writer knows to be durable: recovery starts from the highest VDL that any copy received, so a premature one would hide the
+//! gap. The script repeats, because batches of both groups are not always in flight. Detects the mutant `vdl-ahead`.
 
 use sextant_redo::PgId;
 use sextant_redo::wire::Request;

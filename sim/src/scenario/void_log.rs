@@ -1,5 +1,5 @@
-//! A writer tells its replicas log that no storage node gets, and dies. The next writer opens the volume without it, and the replicas,
-//! which have all that was durable, go on with what they have: what they were told beyond must go. Pins the mutants
+//! A writer sends its replicas log that no storage node receives, and dies. The next writer recovers the volume without that log.
+//! The replicas have all durable log and keep their caches, but must discard the rest. Detects the mutants
 //! `replica-keeps-void-log` and `replica-told-early`.
 
 use sextant_redo::wire::Request;
@@ -14,7 +14,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     catches: &[Mutant::ReplicaKeepsVoidLog, Mutant::ReplicaToldEarly],
     profile: |profile| {
         profile.replicas = 2;
-        // One that begins anew would have kept its cache.
+        // A restarted replica would count as having kept its cache.
         profile.replicas_die = false;
         profile.commit_gap = 2 * MS;
     },

@@ -1,5 +1,5 @@
-//! An operator makes volumes out of the archive, by the steps of `sextant clone`, `rewind`, `region follow` and `restore`, and the run goes
-//! on with the new one. The writer of the old one goes on too, for as long as it can.
+//! A simulated operator that creates volumes from the archive, following the steps of `sextant clone`, `rewind`, `region follow`
+//! and `restore`. The run continues on the new volume, and the old volume's writer keeps running as long as it can.
 
 use sextant_history::retention::keep;
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
@@ -16,26 +16,26 @@ use crate::mutant::Mutant;
 use crate::rng::Rng;
 use crate::stats::Stats;
 
-/// Volumes of a seed at most.
+/// The maximum number of volumes in a seeded run.
 const VOLUMES_MAX: usize = 3;
-/// Looks at which the operator of a seed does something, in a hundred.
+/// The probability, in percent, that the operator acts on a tick of a seeded run.
 const ACTS: u64 = 15;
 
-/// A point of the volume that is played.
+/// The point at which to branch the volume under test.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum At {
-    /// All that is durable: the archive is waited for.
+    /// The current VDL. The operator waits until it is archived.
     Now,
-    /// The end of a second, so many hundredths into the time that is archived.
+    /// The end of the second at this percentage of the archived time span.
     Past(u32),
 }
 
-/// What an operator wants.
+/// An operation that the simulated operator wants to perform.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Wish {
     Clone(At, Copying),
     Rewind(At),
-    /// Another volume is to follow. It shares the storage nodes, which know nothing of regions.
+    /// Create a follower volume. It shares the storage nodes, which are unaware of regions.
     Follow(At),
 }
 
@@ -44,17 +44,17 @@ pub(super) fn unreadable(error: &VolumeHistoryError) -> Violation {
 }
 
 impl World {
-    /// The operator does that as soon as the archive allows.
+    /// Requests an operation, which the operator performs as soon as the archive allows.
     pub(crate) fn wish(&mut self, wish: Wish) {
         self.wish = Some((wish, self.played().vdl));
     }
 
-    /// True when it was done.
+    /// Whether the requested branch operation has completed.
     pub(crate) fn is_done(&self) -> bool {
         self.wish.is_none()
     }
 
-    /// The operator looks, several times a second.
+    /// Performs the operator's pending work. Called several times a second.
     pub(super) fn tend_branches(&mut self) -> Checked {
         let Some(archive) = self.archive.clone() else { return Ok(()) };
         if self.phase != Phase::Faults || self.meta_away || archive.is_away.get() {
@@ -80,7 +80,7 @@ impl World {
             (At::Past(_), None) => Ok(None),
         };
         let point = match point {
-            // A clock has leapt.
+            // This can happen after a clock jump.
             Err(VolumeHistoryError::NoSuchTime { .. }) => None,
             point => point.map_err(|error| unreadable(&error))?,
         };
@@ -107,7 +107,7 @@ impl World {
             0..3 if self.left.is_some() => self.undo_rewind(),
             3 | 4 if self.lines.len() > 1 => self.drop_others(),
             _ if self.lines.len() == VOLUMES_MAX => {}
-            // Not for volumes that have pages of an origin.
+            // A volume that has pages from an origin cannot be followed.
             0..3 if self.played().ground.is_none() => self.wish(Wish::Follow(at)),
             0..5 => self.wish(Wish::Clone(at, Copying::OnWrite)),
             5 => self.wish(Wish::Clone(at, Copying::All)),
@@ -115,7 +115,7 @@ impl World {
         }
     }
 
-    /// Makes the volume. With too few storage nodes that is refused, and tried again.
+    /// Creates the volume. If too few storage nodes are alive, that fails and is retried later.
     fn make(&mut self, wish: Wish, ground: Ground) {
         let Some(from) = self.meta.info() else { return };
         let (name, origin) = (format!("{NAME}-{}", self.lines.len()), ground.origin.clone());
@@ -145,7 +145,7 @@ impl World {
         self.go_on_with(made.id);
     }
 
-    /// That volume gets the name of the played one, and its place.
+    /// Swaps names with volume `with`, which becomes the volume under test.
     fn exchange(&mut self, with: VolumeId) {
         if self.command(self.meta.volume, MetaRequest::ExchangeNames { with }).is_some() {
             self.stats.rewound += 1;
@@ -160,27 +160,27 @@ impl World {
         self.start_other_writer();
     }
 
-    /// Forward again: the volume that the last rewind left behind gets its name back.
+    /// Undoes the last rewind by giving the name back to the previous volume.
     pub(crate) fn undo_rewind(&mut self) {
         if let Some(left) = self.left {
             self.exchange(left);
         }
     }
 
-    /// The volume is to follow no longer, if it does.
+    /// Promotes the volume under test if it is a follower.
     pub(crate) fn promote(&mut self) {
         if self.played().source.is_some() {
             self.command(self.meta.volume, MetaRequest::Region(RegionChange::Promote));
         }
     }
 
-    /// Writers that were started for another name end.
+    /// Stops the writers that were started for another volume name.
     pub(crate) fn stop_other_writers(&mut self) {
         let Some(info) = self.meta.info() else { return };
         self.writers.retain(|_, process| process.writer.name.is_empty() || process.writer.name == info.name);
     }
 
-    /// Drops the volumes that are not played, but for those whose lease still runs.
+    /// Drops all volumes other than the one under test, except those with a valid lease.
     pub(crate) fn drop_others(&mut self) {
         self.stop_other_writers();
         for volume in self.others() {
@@ -197,20 +197,20 @@ impl World {
         self.lines.keys().copied().filter(|volume| *volume != self.meta.volume).collect()
     }
 
-    /// The time for faults is over: one volume is written from here on.
+    /// Leaves only one volume being written, at the end of the fault phase.
     pub(super) fn end_branching(&mut self) {
         self.stop_other_writers();
         self.promote();
     }
 
-    /// True when no storage node has a copy of another volume than the played one.
+    /// Whether storage nodes have copies only of the volume under test.
     pub(crate) fn others_are_gone(&self) -> bool {
         let groups = |volume| (0..self.profile.groups).map(move |pg| SegmentId { volume, pg: PgId(pg) });
         let mut segments = self.others().into_iter().flat_map(groups);
         segments.all(|segment| self.nodes.iter().all(|node| node.copy(segment).is_none()))
     }
 
-    /// True while a writer serves another volume than the played one under that one's name.
+    /// Whether a writer serves another volume under the name of the volume under test.
     pub(crate) fn has_zombie(&self) -> bool {
         let mut others = self.writers.values().map(|process| &process.writer);
         let is_named = |name: &str| self.meta.info().is_some_and(|info| info.name == name);
@@ -218,7 +218,7 @@ impl World {
             .any(|writer| writer.is_serving() && writer.volume != self.meta.volume && is_named(&writer.name))
     }
 
-    /// Commits of the played volume that its newest writer has acknowledged.
+    /// Returns the number of commits that the newest writer of the volume under test has acknowledged.
     pub(crate) fn acked_by_newest(&self) -> usize {
         let model = &self.played().model;
         let newest = model.openings.last().map(|opening| opening.epoch);
@@ -226,7 +226,8 @@ impl World {
         own.filter(|commit| commit.acked).count()
     }
 
-    /// How many openings of its source a follower has durable log behind; `None` before it has all pages and some log.
+    /// Returns how many of its source's recoveries the follower's durable log has passed, or `None` until it has all pages and
+    /// some log.
     pub(crate) fn leaps_followed(&self) -> Option<usize> {
         let (line, (source, begins)) = (self.played(), self.played().source?);
         let openings = self.lines[&source].model.openings.iter();
@@ -234,24 +235,24 @@ impl World {
             .then(|| openings.filter(|opening| (begins..line.vdl).contains(&opening.base)).count())
     }
 
-    /// True when a follower has all that its source had three looks ago.
+    /// Whether the follower has all the log that its source had three ticks ago.
     pub(crate) fn follows_closely(&self) -> bool {
         let before =
             self.played().source.and_then(|(source, _)| self.lines[&source].moments.iter().nth_back(2));
         before.is_some_and(|(_, vdl)| self.played().vdl >= *vdl)
     }
 
-    /// True when the played volume has log of its own.
+    /// Whether the volume under test has written log of its own, so that it is not a follower.
     pub(crate) fn is_promoted(&self) -> bool {
         self.played().source.is_none()
     }
 
-    /// Goes on with the volume restored in another cluster, out of the archive alone.
+    /// Restores the volume into a new cluster from the archive alone, and continues the run there.
     pub(super) fn restored(self, found: Run) -> Run {
         let (at, Some(archive)) = (self.schedule.now(), self.archive.clone()) else { return found };
         let points = self.played().model.points();
         let history = at_once(VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume)));
-        // Some were logged behind it.
+        // Choose a point that has later commits after it.
         let (Some(point), Ok(history)) = (points.get(points.len() * 2 / 3), history) else { return found };
         let ground = match self.ground_at(&history, *point, Copying::All) {
             Ok(Some(ground)) => ground,

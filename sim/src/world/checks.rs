@@ -1,4 +1,4 @@
-//! What a writer tells, against the model: every invariant that a single event can break.
+//! Checks each event that a writer reports against the model, for every invariant that a single event can violate.
 
 use sextant_meta::MetaError;
 use sextant_redo::wire::SegmentState;
@@ -22,7 +22,7 @@ use crate::writer::{Out, ReadKind};
 type Writing = (VolumeId, VolumeEpoch);
 
 impl World {
-    /// Checks one thing that writer `number` tells.
+    /// Checks one event that writer `number` reports.
     pub(super) fn told(&mut self, number: usize, out: &Out) -> Checked {
         let Some(process) = self.writers.get(&number) else { return Ok(()) };
         let (volume, epoch) = (process.writer.volume, process.writer.epoch);
@@ -155,9 +155,9 @@ impl World {
         self.on_a_quorum((volume, epoch), vdl)
     }
 
-    /// A volume that follows another one has logged a mini-transaction. What its pages must be then, the other one's model says.
+    /// Records a mini-transaction that a follower volume logged. The expected pages come from the source's model.
     fn copied(&mut self, (volume, epoch): Writing, changes: &[(PageId, Lsn)]) -> Checked {
-        // What a follower logs once the volume is written is void.
+        // Once the volume has its own writes, anything that a follower still logs is void.
         let (Some((source, _)), Some((_, cpl))) = (self.lines[&volume].source, changes.last()) else {
             return Ok(());
         };
@@ -165,7 +165,7 @@ impl World {
         changes.iter().try_for_each(|(page, lsn)| i16_regions::record_is_the_sources(source, *page, *lsn))?;
         let version = |(page, lsn): &(PageId, Lsn)| (*page, *lsn, source.page(*page, *lsn, NEWEST).1);
         let changes: Vec<_> = changes.iter().map(version).collect();
-        // Its records lie in its own truncation range, which voids older epochs only.
+        // A follower's records lie inside its own truncation range, which invalidates only older epochs.
         i03_fencing::allocation_is_disjoint(&self.lines[&volume].model, epoch, Lsn::MAX, *cpl)?;
         let pages_per_pg = self.profile.pages_per_pg;
         self.line_mut(volume).model.logged(epoch, *cpl, pages_per_pg, &changes);
@@ -180,7 +180,7 @@ impl World {
         if points.vdl > before.vdl { self.on_a_quorum((volume, epoch), points.vdl) } else { Ok(()) }
     }
 
-    /// What is declared durable stands on the disks of a write quorum of each group. The bad disk counts as it says.
+    /// Checks that the log up to `vdl` is on a write quorum of each group. A corrupted disk is counted as complete.
     fn on_a_quorum(&mut self, (volume, epoch): Writing, vdl: Lsn) -> Checked {
         let line = self.line_mut(volume);
         line.vdl = line.vdl.max(vdl);
@@ -197,7 +197,7 @@ impl World {
         Ok(())
     }
 
-    /// The metadata service has answered writer `number`: what it said of the epoch fits all that it said before.
+    /// Checks that the epoch in a metadata response to writer `number` is consistent with all earlier responses.
     pub(super) fn heard(&mut self, number: usize, id: u64, reply: &Result<MetaReply, MetaError>) -> Checked {
         let Some((sent, mut volume)) = self.asked.remove(&(number, id)) else { return Ok(()) };
         match (reply, self.writers.get_mut(&number)) {
@@ -222,7 +222,7 @@ impl World {
         Ok(())
     }
 
-    /// Groups as the metadata service has them now, against what they were at the last look.
+    /// Checks each group's current membership, and its change since the previous check.
     pub(super) fn memberships_are_sound(&mut self) -> Checked {
         let Some(info) = self.meta.info() else { return Ok(()) };
         for pg in &info.pgs {
@@ -238,8 +238,8 @@ impl World {
         Ok(())
     }
 
-    /// Every copy's state by itself and beside its peers: no epoch that was never granted, one list an opening, no
-    /// membership that was not decided, nothing collected that the writer still reads.
+    /// Checks the state of every copy: its volume and membership epochs were really issued, its truncation list agrees with its
+    /// peers', and it has collected nothing that the writer still reads.
     pub(super) fn copies_are_sound(&self) -> Checked {
         let Some(info) = self.meta.info() else { return Ok(()) };
         for pg in &info.pgs {
@@ -260,7 +260,7 @@ impl World {
                 }
             }
             let states: Vec<_> = copies.into_iter().map(|(node, (state, _))| (node, state)).collect();
-            // A successor has nothing yet, and counts for nothing.
+            // Ignore replacement copies, which are still empty.
             let counts = |m: &&sextant_meta::Member| pg.replacements.iter().all(|r| r.new != m.node);
             let kinds: Vec<_> = pg.members.iter().filter(counts).map(|m| (m.node, m.kind)).collect();
             i09_garbage::tails_spare_full_segments(&kinds, &states)?;

@@ -1,6 +1,6 @@
-//! The fault atlas. At most [`Profile::impaired_max`] nodes are down, paused, cut off, full or on a bad disk at once, so
-//! at most three of six copies of anything: data must survive. All machines may lose power at once, for their disks keep
-//! what was flushed.
+//! Injects faults within the limits that the protocol must tolerate. At most [`Profile::impaired_max`] nodes are down, paused,
+//! partitioned, full or on a faulty disk at once. That affects at most three of six copies, so all data must survive. All machines
+//! may lose power at once, because their disks keep flushed data.
 //!
 //! [`Profile::impaired_max`]: crate::profile::Profile::impaired_max
 
@@ -21,14 +21,14 @@ impl World {
         away || n.disk.is_failing() || self.is_liar(node) || self.is_stranded(node)
     }
 
-    /// The bad disk counts from the moment it may lose something.
+    /// Whether the node has the faulty disk, which counts as impaired as soon as it can lose data.
     fn is_liar(&self, node: usize) -> bool {
         let lies = self.profile.lost_writes_ppm > 0 || self.profile.misdirected_ppm > 0;
         node == self.liar && (lies || self.nodes[node].disk.is_damaged())
     }
 
-    /// A copy that was away for longer than the others keep log, or is new, cannot catch up from the log of sound others:
-    /// until it has copied pages it is one copy less.
+    /// Whether the node has a copy that cannot catch up from its intact peers' log, because it is new or was down for too long.
+    /// The copy counts as lost until it has copied pages.
     pub(crate) fn is_stranded(&self, node: usize) -> bool {
         let Some(info) = self.meta.info() else { return false };
         info.pgs.iter().any(|pg| {
@@ -51,25 +51,25 @@ impl World {
         })
     }
 
-    /// A fault of the node's disk may have struck.
+    /// Whether a disk fault may have affected the node.
     pub(super) fn may_be_damaged(&self, node: usize) -> bool {
         let reads = self.profile.reliability;
         reads.read_errors_ppm > 0 || reads.read_flips_ppm > 0 || self.is_liar(node)
     }
 
-    /// How many more nodes may be taken.
+    /// Returns how many more nodes may be impaired.
     fn budget(&self) -> usize {
         let impaired = (0..self.nodes.len()).filter(|node| self.is_impaired(*node)).count();
         self.profile.impaired_max.saturating_sub(impaired)
     }
 
-    /// A healthy node, if one may be taken.
+    /// Chooses a random healthy node, if another node may be impaired.
     fn victim(&mut self) -> Option<usize> {
         let healthy: Vec<usize> = (0..self.nodes.len()).filter(|node| !self.is_impaired(*node)).collect();
         (self.budget() > 0 && !healthy.is_empty()).then(|| healthy[self.rng.index(healthy.len())])
     }
 
-    /// A tenth of a second to half a minute; each decade is as likely.
+    /// Returns a pause of 0.1 to 30 seconds, in which each order of magnitude is about equally likely.
     fn pause_time(&mut self) -> Time {
         let decade = [100 * MS, SECOND, 3 * SECOND, 30 * SECOND];
         let at = self.rng.index(3);
@@ -80,7 +80,7 @@ impl World {
         10 * MS + self.rng.exponential(self.profile.repair)
     }
 
-    /// Draws a fault and the time of the next one.
+    /// Injects a random fault and schedules the next one.
     pub(super) fn fault(&mut self) -> Checked {
         if self.phase != Phase::Faults {
             return Ok(());
@@ -96,7 +96,7 @@ impl World {
         Ok(())
     }
 
-    /// Lets a fault happen; `None` when the atlas does not allow it now.
+    /// Injects a fault and returns its label, or `None` if the fault limits do not allow it now.
     fn strike(&mut self, fault: Fault) -> Option<&'static str> {
         let time = self.repair_time();
         match fault {
@@ -207,7 +207,7 @@ impl World {
         Some(())
     }
 
-    /// A clock leaps ahead, or stands still.
+    /// Makes a random process's clock jump ahead or stop.
     fn jump(&mut self) -> Option<&'static str> {
         let now = self.schedule.now();
         let length = self.rng.between(100 * MS, 10 * SECOND);
@@ -235,7 +235,7 @@ impl World {
         }
     }
 
-    /// An opening that is to die after so many answers has had one more.
+    /// Counts a response to a writer that is set to die during recovery, and kills the writer when the count is reached.
     pub(super) fn maybe_end_opening(&mut self, writer: usize) {
         let opening = self.writers.get(&writer).is_some_and(|p| p.writer.is_opening());
         let Some(left) = self.opening_dies.filter(|_| opening && writer == self.current) else { return };
@@ -249,7 +249,7 @@ impl World {
         self.writers.remove(&writer);
     }
 
-    /// The writer stands still, another one is started; later the first one wakes up and goes on.
+    /// Pauses the writer and starts another one. The first writer resumes later.
     fn zombie(&mut self) -> Option<()> {
         let length = SECOND + self.pause_time();
         self.stand_still(length)?;
@@ -257,7 +257,7 @@ impl World {
         Some(())
     }
 
-    /// The writer stands still for so long.
+    /// Pauses the writer for `length`.
     pub(super) fn stand_still(&mut self, length: Time) -> Option<()> {
         let until = self.schedule.now() + length;
         self.writers.get_mut(&self.current)?.writer.resume_at = until;
@@ -265,7 +265,7 @@ impl World {
         Some(())
     }
 
-    /// Gives processes that stand still no more what came for them meanwhile.
+    /// Reschedules the events that were held back for paused processes.
     pub(super) fn release(&mut self) {
         let now = self.schedule.now();
         self.held.drain(..).for_each(|event| self.schedule.at(now, event));
@@ -291,7 +291,7 @@ impl World {
         Some(())
     }
 
-    /// Ends every fault but damage at rest on the bad disk.
+    /// Ends every fault except existing corruption on the faulty disk.
     pub(super) fn end_faults(&mut self) {
         self.network.cuts.clear();
         self.network.clogged.clear();

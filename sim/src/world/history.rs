@@ -1,4 +1,5 @@
-//! The archive while it is written: storage nodes are asked for what they have, as by commands that need it, and it is away now and then.
+//! Drives the archive during a run. It asks storage nodes to archive their log, as backup commands do, and occasionally makes the
+//! archive unavailable.
 
 use std::time::Duration;
 
@@ -18,17 +19,17 @@ use crate::invariants::{Checked, Violation};
 use crate::meta::{CLUSTER, node_at};
 use crate::mutant::Mutant;
 
-/// Number of a question whose answer nobody waits for.
+/// The ID for requests whose response is ignored.
 const UNHEARD: u64 = u64::MAX >> 1;
-/// Hours of the past that are kept.
+/// The retention window, in hours.
 pub(super) const WINDOW_H: u32 = 24;
 
-/// A group's place in the archive.
+/// Returns the archive's identifier of a protection group.
 pub(super) fn group(volume: VolumeId, pg: PgId) -> Group {
     Group { cluster: CLUSTER, segment: SegmentId { volume, pg } }
 }
 
-/// The newest list of a group.
+/// Returns a group's newest archive list.
 pub(super) fn list_of(archive: &SimArchive, volume: VolumeId, pg: PgId) -> Result<Option<List>, Violation> {
     let found = at_once(newest::<List>(&archive.objects, &group(volume, pg)));
     let found = found.map_err(|error| Violation { invariant: "I14", what: error.to_string() })?;
@@ -36,11 +37,11 @@ pub(super) fn list_of(archive: &SimArchive, volume: VolumeId, pg: PgId) -> Resul
 }
 
 impl World {
-    /// A look at the archive, several times a second.
+    /// Checks and drives the archive. Called several times a second.
     pub(super) fn tend_archive(&mut self) -> Checked {
         let Some(archive) = self.archive.clone() else { return Ok(()) };
         archive.violation.take().map_or(Ok(()), Err)?;
-        // Only scripts look at it.
+        // Only scenarios use the cached list.
         if self.script.is_some() && self.phase == Phase::Faults {
             self.line_mut(self.meta.volume).list = list_of(&archive, self.meta.volume, PgId(0))?;
         }
@@ -53,7 +54,7 @@ impl World {
         if self.archivist.percent(30) { self.archive_now() } else { Ok(()) }
     }
 
-    /// Has the storage nodes archive what they have.
+    /// Asks the storage nodes to archive their log now.
     pub(super) fn archive_now(&mut self) -> Checked {
         let infos: Vec<_> = self.lines.keys().filter_map(|volume| self.meta.info_of(*volume)).collect();
         for (volume, pg) in infos.iter().flat_map(|info| info.pgs.iter().map(|pg| (info.id, pg))) {
@@ -65,7 +66,7 @@ impl World {
         Ok(())
     }
 
-    /// What keepers say of a volume in the archive.
+    /// Returns the volume description that archivers store in the archive.
     pub(super) fn about(&self, info: &VolumeInfo) -> About {
         About {
             format: ABOUT_FORMAT,
@@ -77,7 +78,7 @@ impl World {
         }
     }
 
-    /// True when the archive has everything up to there.
+    /// Whether the archive has all log up to `vdl`.
     pub(super) fn has_archived(&self, epoch: VolumeEpoch, vdl: Lsn) -> Result<bool, Violation> {
         let Some(archive) = &self.archive else { return Ok(true) };
         for pg in self.meta.info().iter().flat_map(|info| &info.pgs) {
@@ -87,7 +88,7 @@ impl World {
                 return Ok(false);
             }
         }
-        // Readers have to find that out, too: the chain of records must lead there through all groups.
+        // Readers of the archive must also reach that point, by following the record chain through all groups.
         let newest = async {
             VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume)).await?.newest_point().await
         };
@@ -98,7 +99,7 @@ impl World {
         }
     }
 
-    /// Whether there is a run that no list names yet.
+    /// Whether group 0 has an archive run that is not in its list yet.
     pub(crate) fn has_unlisted_run(&self) -> bool {
         let Some(archive) = &self.archive else { return false };
         let Ok(Some(list)) = list_of(archive, self.meta.volume, PgId(0)) else { return false };
@@ -109,54 +110,54 @@ impl World {
         runs.filter(is_run).any(|run| list.runs.iter().all(|known| known.object != run))
     }
 
-    /// The node that keeps the history of group 0.
+    /// Returns the node that archives group 0.
     pub(crate) fn keeper(&self) -> Option<usize> {
         let keeper = self.played().list.as_ref()?.keeper;
         self.meta.nodes.iter().position(|node| *node == keeper)
     }
 
-    /// Runs of group 0 that were folded.
+    /// Returns the number of merged archive runs of group 0.
     pub(crate) fn folded_runs(&self) -> usize {
         self.played().list.iter().flat_map(|list| &list.runs).filter(|run| run.folds > 0).count()
     }
 
-    /// Where the first run of group 0 begins that is still there.
+    /// Returns the start LSN of the oldest retained archive run of group 0.
     pub(crate) fn first_run(&self) -> Lsn {
         self.played().list.as_ref().and_then(|list| list.runs.first()).map_or(Lsn::ZERO, |run| run.from)
     }
 
-    /// The archived point of group 0.
+    /// Returns the last archived LSN of group 0.
     pub(crate) fn archived(&self) -> Lsn {
         self.played().list.as_ref().map_or(Lsn::ZERO, |list| list.archived)
     }
 
-    /// The next list stays on its way to the archive, or arrives at last.
+    /// Holds back the next list upload, or releases it if `delays` is false.
     pub(crate) fn delay_list(&mut self, delays: bool) {
         let delay = if delays { Delay::Next } else { Delay::None };
         self.archive.iter().for_each(|archive| archive.delay.set(delay));
     }
 
-    /// True while one does.
+    /// Whether a list upload is being held back.
     pub(crate) fn is_list_delayed(&self) -> bool {
         self.archive.as_ref().is_some_and(|archive| matches!(archive.delay.get(), Delay::List(_)))
     }
 
-    /// True when another list of its number was made, and deleted again.
+    /// Whether another list with the delayed list's number has been written and deleted again.
     pub(crate) fn delayed_number_is_free(&self) -> bool {
         let Some(archive) = &self.archive else { return false };
         let Delay::List(number) = archive.delay.get() else { return false };
-        // Scripts ask at each event, and a listing takes long.
+        // Scenarios call this at every event, and listing is slow, so check only occasionally.
         self.stats.events.is_multiple_of(256)
             && archive.lists(&group(self.meta.volume, PgId(0)).folder()).iter().all(|other| *other > number)
     }
 
-    /// The folder of that group cannot be reached; with `None` all can again.
+    /// Makes one group's archive folder unreachable, or all folders reachable if `pg` is `None`.
     pub(crate) fn set_group_away(&mut self, pg: Option<PgId>) {
         let folder = pg.map(|pg| group(self.meta.volume, pg).folder());
         self.archive.iter().for_each(|archive| archive.away_folder.borrow_mut().clone_from(&folder));
     }
 
-    /// The archive cannot be reached, or can again.
+    /// Sets whether the whole archive is unreachable.
     pub(crate) fn set_archive_away(&mut self, is_away: bool) {
         self.archive.iter().for_each(|archive| archive.is_away.set(is_away));
     }

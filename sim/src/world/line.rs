@@ -1,5 +1,5 @@
-//! What is known of each volume of a run. One of them is played: it has a supervisor, and is compared in the end. The others are those
-//! that it began from, and those that a rewind left behind.
+//! The simulator's record of each volume of a run. The volume under test has a supervisor and is verified at the end. The others
+//! are its origins and the volumes that a rewind replaced.
 
 use std::collections::BTreeMap;
 
@@ -12,56 +12,56 @@ use crate::invariants::i10_metadata::Asked;
 use crate::invariants::i12_currency::FirstAck;
 use crate::model::Model;
 
-/// What a branch begins from.
+/// The origin and initial pages of a branch.
 #[derive(Debug)]
 pub(super) struct Ground {
     pub(super) origin: Origin,
-    /// The pages that the origin had then, each compared with its model; others were never written.
+    /// The origin's pages at the branch point, each verified against its model. Missing pages were never written.
     pub(super) pages: BTreeMap<PageId, Page>,
 }
 
-/// See the module.
+/// The model and observed history of one volume.
 #[derive(Default)]
 pub(super) struct Line {
     pub(super) model: Model,
     pub(super) ground: Option<Ground>,
-    /// The volume that it follows and from which point on, until it has log of its own.
+    /// The source volume and start LSN of a follower, until it writes log of its own.
     pub(super) source: Option<(VolumeId, Lsn)>,
-    /// The highest VDL that a writer has told.
+    /// The highest VDL that a writer has reported.
     pub(super) vdl: Lsn,
-    /// That at seconds of the calendar.
+    /// Samples of the VDL, each with its wall-clock second.
     pub(super) moments: Vec<(u64, Lsn)>,
-    /// The newest list of group 0 when the archive was last looked at.
+    /// The newest archive list of group 0 at the last check.
     pub(super) list: Option<List>,
-    /// What the metadata service has said of its epoch.
+    /// The metadata responses that revealed this volume's epoch.
     pub(super) epochs: Vec<Asked>,
-    /// Of each writer that has acknowledged a commit.
+    /// The first acknowledgement of each writer.
     pub(super) first_acks: Vec<FirstAck>,
-    /// Members of each group when they last changed.
+    /// The last observed membership of each group.
     pub(super) memberships: BTreeMap<PgId, Membership>,
 }
 
 impl Line {
-    /// That of a branch.
+    /// Creates the record of a branch that starts from `ground`.
     pub(super) fn on(ground: Ground) -> Line {
         let mut model = Model::default();
         model.begins(ground.origin.lsn);
         Line { model, vdl: ground.origin.lsn, ground: Some(ground), ..Line::default() }
     }
 
-    /// Where its log begins.
+    /// Returns the LSN at which the volume's own log begins.
     pub(super) fn begins(&self) -> Lsn {
         self.ground.as_ref().map_or(Lsn::ZERO, |ground| ground.origin.lsn)
     }
 
-    /// A page as its origin had it.
+    /// Returns the origin's version of a page at the branch point.
     pub(super) fn origin_page(&self, page: PageId) -> Option<&Page> {
         self.ground.as_ref()?.pages.get(&page)
     }
 }
 
 impl World {
-    /// That of the volume that is played.
+    /// Returns the record of the volume under test.
     pub(super) fn played(&self) -> &Line {
         &self.lines[&self.meta.volume]
     }

@@ -1,5 +1,5 @@
-//! Connections between writers and storage nodes, as TCP gives them: what is sent arrives in order, late where packets got lost
-//! or the way is cut, or the connection breaks. What was on its way to a node still arrives when its writer has died.
+//! Simulated TCP connections between writers and storage nodes. Data arrives in order, delayed by packet loss or partitions,
+//! unless the connection breaks. Data in flight to a node still arrives after its writer has died.
 
 use std::collections::VecDeque;
 
@@ -12,12 +12,12 @@ use crate::disk::Crash;
 use crate::invariants::Checked;
 use crate::schedule::{MS, Time};
 
-/// After so long a lost packet is sent again.
+/// The retransmission delay for a lost packet.
 const SENT_AGAIN: Time = 200 * MS;
-/// Lost packets that break their connection, in a hundred.
+/// The percentage of lost packets that break their connection.
 const BREAKS: u64 = 3;
 
-/// On its way to a node.
+/// A message in flight to a node.
 pub(super) enum ToNode {
     Frame {
         id: u64,
@@ -29,7 +29,7 @@ pub(super) enum ToNode {
     Close,
 }
 
-/// On its way to a writer.
+/// A message in flight to a writer.
 pub(super) enum ToWriter {
     Reply {
         node: usize,
@@ -40,10 +40,10 @@ pub(super) enum ToWriter {
     Reset,
 }
 
-/// One direction.
+/// The messages in flight in one direction of a connection.
 struct Way<T> {
     waiting: VecDeque<T>,
-    /// When the last one arrives.
+    /// The arrival time of the last queued message.
     last: Time,
 }
 
@@ -57,7 +57,7 @@ impl<T> Default for Way<T> {
 pub(super) struct Link {
     pub(super) writer: usize,
     pub(super) node: usize,
-    /// The node's life when it accepted: a later one knows nothing of it.
+    /// The node's incarnation when it accepted the connection. A later incarnation does not know the connection.
     life: u64,
     to_node: Way<ToNode>,
     to_writer: Way<ToWriter>,
@@ -73,7 +73,7 @@ pub(super) enum Direction {
 }
 
 impl World {
-    /// How long a packet takes that is sent now.
+    /// Returns the latency of a packet sent now. A lost packet may break the connection.
     fn packet_time(&mut self, link: u64, node: usize) -> Time {
         let slow = if self.network.clogged.contains(&node) { 30 } else { 1 };
         let time = slow * self.network.delay(&mut self.rng, &self.profile);
@@ -86,13 +86,13 @@ impl World {
         time + SENT_AGAIN
     }
 
-    /// A writer asks a node for a connection.
+    /// Starts a writer's connection attempt to a node.
     pub(super) fn dial(&mut self, writer: usize, link: u64, node: usize) {
         let after = self.packet_time(link, node);
         self.schedule.after(after, Event::Dial { writer, link, node });
     }
 
-    /// The question for a connection reaches the node, unless the way is cut.
+    /// Handles a connection attempt at the node, or retries it later if the network is partitioned.
     pub(super) fn on_dial(&mut self, writer: usize, link: u64, node: usize) -> Checked {
         if self.network.blocks(None, Some(node)) || self.network.blocks(Some(node), None) {
             self.schedule.after(SENT_AGAIN, Event::Dial { writer, link, node });
@@ -137,7 +137,7 @@ impl World {
         }
     }
 
-    /// Something arrives, unless the way is cut or the node's machine is off: then it is sent again.
+    /// Delivers the next message, or retransmits it later if the network is partitioned or the node is down.
     pub(super) fn on_arrival(&mut self, link: u64, direction: Direction) -> Checked {
         let Some(known) = self.links.get_mut(&link) else { return Ok(()) };
         let (writer, node) = (known.writer, known.node);
@@ -181,7 +181,7 @@ impl World {
         }
     }
 
-    /// The connection breaks: nothing more reaches the node, and the writer hears of it behind what was sent to it before.
+    /// Breaks a connection. Nothing more reaches the node, and the writer gets a reset after the replies already in flight.
     fn break_link(&mut self, link: u64) {
         let Some(known) = self.links.get_mut(&link).filter(|known| !known.is_broken) else { return };
         known.to_node.waiting.clear();
@@ -197,7 +197,7 @@ impl World {
         self.network.broken += 1;
     }
 
-    /// A node's process ends. Its kernel, if that lives on, breaks its connections.
+    /// Crashes a node. If its kernel survives, the kernel resets the node's connections.
     pub(super) fn crash_node(&mut self, node: usize, crash: Crash) {
         self.nodes[node].crash(crash);
         if crash == Crash::Kill {
@@ -207,7 +207,7 @@ impl World {
         }
     }
 
-    /// Closes the connections of writers that have died, behind what they had sent.
+    /// Closes the connections of dead writers, after the data that they had already sent.
     pub(super) fn close_orphans(&mut self) {
         let is_open = |known: &Link| !known.is_closing && !known.is_broken;
         let is_orphan = |known: &Link| is_open(known) && !self.writers.contains_key(&known.writer);
@@ -217,7 +217,7 @@ impl World {
         }
     }
 
-    /// A node answers on a writer's connection.
+    /// Sends a node's reply on a writer's connection.
     pub(super) fn reply_to_writer(&mut self, node: usize, link: u64, ticket: Ticket, reply: Reply) {
         self.send_to_writer(link, ToWriter::Reply { node, id: ticket.request, reply });
     }

@@ -1,21 +1,21 @@
-//! The world of a run: it dispatches events, carries messages, and checks.
+//! The simulated world of a run, which dispatches events, delivers messages and checks invariants.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `nodes` | storage nodes start, serve and end |
-//! | `writers` | writers start, and hear nodes and the metadata service |
-//! | `network` | delay, loss, duplication, cuts |
-//! | `links` | connections of writers: ordered until they break |
-//! | `replicas` | read replicas, and what writers tell them |
-//! | `faults` | the fault atlas: what strikes, what is allowed at once, how it is healed |
-//! | `checks` | what a writer tells, against model and invariants |
-//! | `line` | what is known of each volume |
-//! | `history` | the archive while it is written |
-//! | `past` | pages out of the archive against the model |
-//! | `branches` | the operator: restores, clones, rewinds, has a volume follow |
-//! | `replace` | the operator: replaces members |
-//! | `phases` | faults, healing, convergence, the comparison at the end |
-//! | `stage` | what a script sees and may do |
+//! | `nodes` | starting, running and stopping storage nodes |
+//! | `writers` | starting writers and delivering their messages |
+//! | `network` | delay, loss, duplication and partitions |
+//! | `links` | the writers' connections, which are ordered until they break |
+//! | `replicas` | read replicas and their log streams |
+//! | `faults` | the kinds of faults, their limits, and ending them |
+//! | `checks` | checking writer events against the model and invariants |
+//! | `line` | the record of each volume |
+//! | `history` | driving the archive |
+//! | `past` | checking archived pages against the model |
+//! | `branches` | the operator's restores, clones, rewinds and followers |
+//! | `replace` | the operator's member replacements |
+//! | `phases` | the phases of a run: faults, healing, convergence and final verification |
+//! | `stage` | the conditions and actions available to scenarios |
 
 mod branches;
 mod checks;
@@ -64,23 +64,23 @@ use phases::Phase;
 use replicas::Following;
 use stage::Stage;
 
-/// A run that found something.
+/// An invariant violation and the time at which it was detected.
 #[derive(Debug, Clone)]
 pub struct Failure {
-    /// What does not hold.
+    /// The violated invariant.
     pub violation: Violation,
-    /// Virtual time.
+    /// The virtual time of the violation.
     pub at: Time,
 }
 
-/// The result of a seed.
+/// The result of a seed or scenario.
 #[derive(Debug, Clone)]
 pub struct Run {
-    /// Counts.
+    /// The run's statistics.
     pub stats: Stats,
     /// Hash over all events.
     pub hash: u64,
-    /// What was found.
+    /// The failure that ended the run, if any.
     pub failure: Option<Failure>,
     /// The last events, when traced.
     pub trace: Vec<String>,
@@ -116,22 +116,22 @@ enum Event {
     Look,
 }
 
-/// A process with a clock.
+/// Identifies a process whose clock can be manipulated.
 #[derive(Debug, Clone, Copy)]
 enum Clocked {
     Meta(usize),
     Writer(usize),
 }
 
-/// A writer process and what is known of it from outside.
+/// A writer process and the state that the checks track for it.
 struct Process {
     writer: Writer,
     clock: Clock,
     points: Points,
     last_ack: Lsn,
-    /// What its volume was called when it was first granted.
+    /// The name that the writer's volume had when it was first granted.
     granted: String,
-    /// When statements came that wait until the writer is known to be the newest.
+    /// The arrival times of statements that wait for confirmation that this writer is the newest.
     statements: BTreeMap<u64, Time>,
 }
 
@@ -145,21 +145,21 @@ impl Process {
 pub(crate) struct World {
     schedule: Schedule<Event>,
     rng: Rng,
-    /// Draws replacements of members.
+    /// The random stream for member replacements.
     operator: Rng,
-    /// Draws what happens to replicas.
+    /// The random stream for replica events.
     followers: Rng,
     following: Vec<Following>,
-    /// Draws what happens to the archive, and which points of the past are looked at.
+    /// The random stream for archive events and for choosing past points to verify.
     archivist: Rng,
     archive: Option<Rc<SimArchive>>,
-    /// Every volume that there was.
+    /// The record of every volume created in the run.
     lines: BTreeMap<VolumeId, Line>,
-    /// What an operator waits to do, and the point that the archive must reach for it.
+    /// The operator's pending request, and the LSN that the archive must reach for it.
     wish: Option<(Wish, Lsn)>,
     /// The volume that had the name before the last rewind.
     left: Option<VolumeId>,
-    /// A writer has ended so that its instance opens the volume again, with room for records up to there.
+    /// The instance whose writer exited in order to reopen the volume, and the LSN up to which it needs room for records.
     again: Option<(usize, Lsn)>,
     script: Option<fn() -> Vec<Step>>,
     profile: Profile,
@@ -167,9 +167,9 @@ pub(crate) struct World {
     nodes: Vec<StorageNode>,
     meta: Meta,
     meta_away: bool,
-    /// The next grant is applied, and its answer lost.
+    /// Whether the next grant is applied but its response lost.
     lose_grant: bool,
-    /// The current opening dies after so many more answers.
+    /// The number of further responses after which the recovering writer is killed.
     opening_dies: Option<u64>,
     stage: Stage,
     /// Running writers by number; numbers are not reused.
@@ -181,18 +181,18 @@ pub(crate) struct World {
     /// Connections of writers, by number.
     links: BTreeMap<u64, Link>,
     phase: Phase,
-    /// The node whose disk may be bad.
+    /// The node whose disk may be faulty.
     liar: usize,
     stats: Stats,
     hash: u64,
     last_ack: Time,
-    /// When each request to the metadata service left and of which volume it asked, by writer and id.
+    /// The send time and target volume of each metadata request, by writer and request ID.
     asked: BTreeMap<(usize, u64), (Time, Option<VolumeId>)>,
-    /// Events for processes that stand still.
+    /// Events held back for paused processes.
     held: Vec<Event>,
-    /// A clock has leapt or stood still: leases prove nothing any more.
+    /// Whether a clock has jumped or stopped, after which leases prove nothing.
     clocks_differ: bool,
-    /// Pages that the comparison at the end still waits for.
+    /// The number of pages that the final verification has yet to read.
     pages_left: u64,
     tracing: bool,
     trace: Vec<String>,
@@ -200,9 +200,9 @@ pub(crate) struct World {
     node_outs: Vec<NodeOut>,
 }
 
-/// Events of one run at most: a run that does not end is a fault of its own.
+/// The maximum number of events per run. A run that exceeds it fails.
 const EVENTS_MAX: u64 = 2_000_000;
-/// Trace lines kept.
+/// The maximum number of trace lines retained.
 const TRACE_LINES: usize = 4_000;
 
 /// Runs a seed.
@@ -224,7 +224,7 @@ pub fn play(scenario: &Scenario, mutant: Option<Mutant>, tracing: bool) -> Run {
     to_the_last(world)
 }
 
-/// To the end, and where the volume is restored then, to the end of that one.
+/// Runs the world to its end and then, if the profile has a restore, runs the restored volume to its end.
 fn to_the_last(world: World) -> Run {
     let (found, world) = to_end(world);
     if world.profile.restores && found.failure.is_none() { world.restored(found) } else { found }
@@ -361,10 +361,10 @@ impl World {
                 return Ok(());
             }
         }
-        Err(Violation { invariant: "I11", what: "nothing happens any more".into() })
+        Err(Violation { invariant: "I11", what: "the event queue is empty before the run has finished".into() })
     }
 
-    /// True when the process that the event is for stands still.
+    /// Whether the event's target process is paused.
     fn is_held(&self, event: &Event) -> bool {
         let writer_resumes = |writer| self.writers.get(writer).map(|process| process.writer.resume_at);
         let resumes = match event {

@@ -1,5 +1,5 @@
-//! The network: messages take exponential time and get lost. Between storage nodes they come twice as well, and overtake one
-//! another unless a run keeps them in order. Cuts take nodes off, both ways or one way.
+//! The simulated network, in which messages have exponentially distributed latency and can be lost. Messages between storage nodes
+//! can also be duplicated and, unless the profile forbids it, reordered. Partitions isolate nodes in one or both directions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,25 +14,25 @@ use crate::rng::Rng;
 use crate::schedule::Time;
 use crate::writer::Out;
 
-/// Nodes that are cut off.
+/// A network partition that isolates a set of nodes.
 pub(super) struct Cut {
     pub(super) nodes: BTreeSet<usize>,
-    /// Messages to them are lost.
+    /// Whether messages to the isolated nodes are lost.
     pub(super) to: bool,
-    /// Messages from them are lost.
+    /// Whether messages from the isolated nodes are lost.
     pub(super) from: bool,
 }
 
-/// The sender of a question to a storage node.
+/// The sender of a request to a storage node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Asker {
-    /// A writer, on this connection.
+    /// A writer, identified by its connection.
     Writer(u64),
     Node(usize),
 }
 
 impl Asker {
-    /// The number of its connection.
+    /// Returns the connection ID under which the node sees this sender.
     pub(super) fn connection(self) -> u64 {
         match self {
             Asker::Writer(link) => 2 * link,
@@ -46,33 +46,33 @@ impl Asker {
     }
 }
 
-/// What is lost between writers and the metadata service.
+/// A partition between writers and the metadata service.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct MetaCut {
-    /// Requests.
+    /// Whether requests are lost.
     pub(super) to: bool,
-    /// Answers.
+    /// Whether responses are lost.
     pub(super) from: bool,
 }
 
-/// Requests that a script loses.
+/// A scenario's predicate on a node and a request. Requests that match are dropped.
 pub(crate) type Filter = fn(usize, &Request) -> bool;
 
 pub(super) struct Network {
     pub(super) meta_cut: MetaCut,
-    /// A script loses requests to nodes for which it says so.
+    /// A scenario's filter, which drops the matching requests to nodes.
     pub(super) filter: Option<Filter>,
-    /// Storage nodes do not hear one another.
+    /// Whether storage nodes cannot reach one another.
     pub(super) peers_silent: bool,
     pub(super) cuts: BTreeMap<u64, Cut>,
     pub(super) clogged: BTreeSet<usize>,
     next_cut: u64,
     pub(super) loss_ppm: u64,
     pub(super) duplicate_ppm: u64,
-    /// When the last message between two nodes (asker, asked, direction) arrives.
+    /// The arrival time of the last message between two nodes, by requester, responder and direction.
     last: BTreeMap<(usize, usize, bool), Time>,
     pub(super) lost: u64,
-    /// Connections that broke.
+    /// The number of broken connections.
     pub(super) broken: u64,
     pub(super) duplicated: u64,
 }
@@ -109,7 +109,7 @@ impl Network {
         self.cuts.values().any(|cut| cut.nodes.contains(&node))
     }
 
-    /// What is cut off together still hears each other.
+    /// Whether a partition blocks messages from `from` to `to`. Nodes that are isolated together can still reach each other.
     pub(super) fn blocks(&self, from: Option<usize>, to: Option<usize>) -> bool {
         self.cuts.values().any(|cut| {
             let inside = |end: Option<usize>| end.is_some_and(|node| cut.nodes.contains(&node));
@@ -137,7 +137,7 @@ impl Network {
 }
 
 impl World {
-    /// When copies of a message between two nodes arrive; none when it is lost.
+    /// Returns the arrival times of a message between two nodes: none if it is lost, two if it is duplicated.
     fn ways(&mut self, asker: usize, node: usize, to: bool) -> Vec<Time> {
         let (near, far) = (Some(asker), Some(node));
         let (from, into) = if to { (near, far) } else { (far, near) };
@@ -172,7 +172,7 @@ impl World {
         }
     }
 
-    /// A question of one node to another.
+    /// Sends a request from one node to another.
     pub(super) fn ask(&mut self, asker: usize, node: usize, id: u64, request: &Request) {
         for at in self.ways(asker, node, true) {
             let request = request.clone();
@@ -180,7 +180,7 @@ impl World {
         }
     }
 
-    /// Carries what a writer sends, sets its alarms.
+    /// Sends a writer's message, or schedules its timer.
     pub(super) fn route(&mut self, writer: usize, out: Out) {
         match out {
             Out::Dial { link, node } => self.dial(writer, link, node),

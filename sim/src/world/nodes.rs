@@ -1,4 +1,4 @@
-//! Storage nodes of a run: requests and answers reach them, they start, serve and end.
+//! Delivers requests and responses to the storage nodes of a run, and handles their starts and exits.
 
 use sextant_redo::PAGE_SIZE;
 use sextant_redo::wire::{PageResult, Reply, Request, SegmentError};
@@ -27,7 +27,7 @@ impl World {
         self.perform_node(node)
     }
 
-    /// A node hears what another one answers.
+    /// Delivers another node's response to node `asker`.
     pub(super) fn answer(&mut self, asker: usize, node: usize, id: u64, reply: Reply) -> Checked {
         self.mix(id << 8 | u64::from(reply.kind()));
         if !self.nodes[asker].up {
@@ -96,12 +96,12 @@ impl World {
         self.note(|world| format!("node {node} does not start: {:?}", world.nodes[node].refuses));
         let damaged = self.nodes[node].disk.is_damaged();
         i06_no_lie::intact_node_starts(node, self.nodes[node].refuses.as_ref(), damaged)?;
-        // Full, or its log is damaged: it is tried again, which helps once space is back or the log restored.
+        // The disk is full or the log is corrupt. Retry, which succeeds once space is freed or the log is restored.
         self.schedule.after(SECOND / 2, Event::Start { node });
         Ok(())
     }
 
-    /// A node has ended itself: because a write failed, or for no reason that it should have.
+    /// Handles a node that exited by itself. That is a violation unless a disk write failed.
     fn node_ended(&mut self, node: usize, why: Option<String>) -> Checked {
         self.note(|_| format!("node {node} ends itself"));
         self.crash_node(node, Crash::Kill);

@@ -1,4 +1,5 @@
-//! Pages as of points of the past, made of the archive alone, against the model: in the end, and where a volume is to begin.
+//! Rebuilds past page versions from the archive alone and compares them with the model, at the end of a run and at each branch
+//! point.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,11 +16,11 @@ use crate::invariants::{Checked, Violation, i14_history, i15_branches};
 use crate::meta::CLUSTER;
 use crate::model::NEWEST;
 
-/// Points of the past that are compared for each group, besides the first and the last: so many commits, and as many LSNs.
+/// The number of random commits, and of random LSNs, checked per group in addition to the first and last point.
 const POINTS: usize = 6;
 
 impl World {
-    /// Pages of every volume as of random points that are kept; and the points at which branches began.
+    /// Checks every volume's archived pages at random retained LSNs, and that all branch points are still archived.
     pub(super) fn past_is_true(&mut self) -> Checked {
         let Some(archive) = self.archive.clone() else { return Ok(()) };
         for volume in self.lines.keys().copied().collect::<Vec<_>>() {
@@ -34,7 +35,7 @@ impl World {
         Ok(())
     }
 
-    /// The lowest point that the archive has to have: where the window begins.
+    /// Returns the lowest LSN that the archive must have, which is the start of the retention window.
     fn floor(&self, archive: &SimArchive, line: &Line) -> Lsn {
         let now = archive.second(Duration::from_micros(self.schedule.now()));
         let begin = now.saturating_sub(u64::from(WINDOW_H) * 3600);
@@ -46,7 +47,7 @@ impl World {
         let Some(list) = list_of(archive, volume, pg)? else { return Ok(()) };
         let line = &self.lines[&volume];
         let floor = self.floor(archive, line);
-        // A volume that was left may have log that nobody has called durable to its keeper.
+        // An abandoned volume may have log that was never reported to its archiver as durable.
         if volume != self.meta.volume && line.model.last_record(pg, floor, NEWEST) > list.archived {
             return Ok(());
         }
@@ -85,7 +86,7 @@ impl World {
         Ok(())
     }
 
-    /// What a volume begins from that is to be as the played one was at `point`. `None` where the archive has a gap there, and may.
+    /// Returns the base for a branch of the volume under test at `point`, or `None` if the archive has a permitted gap there.
     pub(super) fn ground_at(
         &self,
         history: &VolumeHistory<'_>,
@@ -111,7 +112,7 @@ impl World {
     }
 }
 
-/// The page that the archive gave, once it is compared with the model.
+/// Verifies a page from the archive against the model and returns it.
 fn page_was_so(
     line: &Line,
     page: PageId,

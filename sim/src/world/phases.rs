@@ -1,5 +1,5 @@
-//! The phases of a run: faults; then everything is healed and within the deadlines the volume commits again and its
-//! copies converge; then a last opening, and every page is read and compared.
+//! The phases of a run. First faults are injected. Then all faults end, and within the deadlines the volume must commit again and
+//! its copies must converge. Finally a new writer opens the volume and verifies every page.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -17,29 +17,29 @@ use crate::writer::Writer;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
     Faults,
-    /// Healed at that time; LSNs above belong to later commits. Waits for a commit, then for convergence.
+    /// The faults ended at time `at`, when the log ended at `end`. The run waits for a new commit and then for convergence.
     Healed {
         at: Time,
         end: Lsn,
-        /// One of those was acknowledged.
+        /// Whether a commit above `end` was acknowledged.
         committed: bool,
-        /// When any was, last.
+        /// The time of the last acknowledgement of any commit.
         acked: Time,
     },
-    /// The last opening compares everything.
+    /// The final writer is verifying all pages.
     Compare,
     Over,
 }
 
-/// How long the workload goes on after healing.
+/// How long the workload continues after the faults end.
 const WORK_AFTER: Time = SECOND / 2;
-/// Within this time everything is archived. A keeper that is gone is missed after some minutes.
+/// The deadline for archiving all log. It allows for the minutes that it takes to detect a lost archiver.
 const ARCHIVE_DEADLINE: Time = 900 * SECOND;
-/// Between two looks.
+/// The interval between convergence checks.
 const LOOK: Time = 50 * MS;
 
 impl World {
-    /// Keeps a writer running.
+    /// Starts a writer if none is running, and performs the world's other periodic work.
     pub(super) fn supervise(&mut self) -> Checked {
         self.schedule.after(50 * MS + self.rng.below(100 * MS), Event::Supervise);
         if !self.writers.contains_key(&self.current) && !self.is_dropped() {
@@ -54,7 +54,7 @@ impl World {
         self.copies_are_sound()
     }
 
-    /// The metadata service tells every node the members of each group, as far as it can, and hears which copies are gone.
+    /// If the metadata service is reachable, sends every node the group memberships and collects its reports of deleted copies.
     fn tell_members(&mut self) {
         if self.meta_away || self.network.meta_cut.from || self.network.meta_cut.to {
             return;
@@ -62,7 +62,7 @@ impl World {
         for node in 0..self.nodes.len() {
             for (segment, membership) in self.nodes[node].peers.take_gone() {
                 let gone = MetaRequest::CopyGone { pg: segment.pg, membership, node: self.meta.nodes[node] };
-                // Refused when the members have changed since; the node says it again.
+                // This is rejected if the membership has changed since. The node then reports again.
                 let _ =
                     self.meta.on(self.schedule.now(), &Question::Of(segment.volume, gone), BTreeSet::new());
             }
@@ -95,7 +95,7 @@ impl World {
         Ok(())
     }
 
-    /// A commit was acknowledged.
+    /// Records an acknowledged commit for the liveness deadlines after the faults have ended.
     pub(super) fn acked_after_heal(&mut self, cpl: Lsn) {
         let now = self.schedule.now();
         if let Phase::Healed { at, end, committed, acked } = &mut self.phase {
@@ -107,7 +107,7 @@ impl World {
         }
     }
 
-    /// Looks how far healing has come.
+    /// Checks the progress of recovery against the deadlines, and starts the final verification once the cluster has converged.
     pub(super) fn look(&mut self) -> Checked {
         let now = self.schedule.now();
         let Phase::Healed { at, committed, acked, .. } = self.phase else { return Ok(()) };
@@ -150,13 +150,13 @@ impl World {
         i11_liveness::in_time("everything durable", false, since, i11_liveness::CONVERGE_DEADLINE)
     }
 
-    /// True when the archive has everything that is durable, if there is one.
+    /// Whether the archive, if there is one, has all durable log.
     fn is_all_archived(&self) -> Result<bool, Violation> {
         let Some(process) = self.writers.get(&self.current) else { return Ok(true) };
         self.has_archived(process.writer.epoch, process.writer.vdl())
     }
 
-    /// Of a dropped volume nothing is left: no copy on any node, no writer.
+    /// Checks that a dropped volume's copies and writers disappear within the deadline.
     fn look_for_leftovers(&mut self, since: Time) -> Checked {
         let gone = self.writers.is_empty() && (0..self.nodes.len()).all(|node| self.has_freed(node));
         if gone {
@@ -166,7 +166,7 @@ impl World {
         i11_liveness::in_time("nothing is left of the volume", gone, since, i11_liveness::CONVERGE_DEADLINE)
     }
 
-    /// A writer that woke up from a pause may hold the lease, and another one wait for it.
+    /// Makes the newest serving writer the current one. A resumed writer may hold the lease while a newer process waits for it.
     fn take_the_serving_writer(&mut self) {
         let serves = |writer: &Writer| writer.is_serving() && writer.volume == self.meta.volume;
         let serving = self.writers.iter().filter(|(_, process)| serves(&process.writer));
@@ -175,7 +175,7 @@ impl World {
         }
     }
 
-    /// All copies of all groups are complete, but those with a bad disk.
+    /// Checks that all copies are complete and equal, except those on a corrupted disk.
     fn converged(&self) -> Checked {
         let Some(info) = self.meta.info() else { return Ok(()) };
         let Some(process) = self.writers.get(&self.current) else { return Ok(()) };
@@ -197,7 +197,8 @@ impl World {
         Ok(())
     }
 
-    /// The pages of every copy that has any against the model; then a new writer opens the volume and reads them the usual way.
+    /// Compares the pages of every full segment with the model. A new writer then opens the volume and reads them through the
+    /// driver.
     fn compare(&mut self) -> Checked {
         self.note(|_| "CONVERGED".to_owned());
         let Some(process) = self.writers.get(&self.current) else { return Ok(()) };
@@ -231,7 +232,7 @@ impl World {
         self.compare_when_open()
     }
 
-    /// Runs on until the last opening is through, then reads every page.
+    /// Runs until the final writer has opened the volume, then reads every page.
     fn compare_when_open(&mut self) -> Checked {
         let deadline = self.schedule.now() + 10 * SECOND;
         loop {
@@ -242,7 +243,7 @@ impl World {
             if self.schedule.now() > deadline {
                 return Err(Violation {
                     invariant: "I11",
-                    what: "the last opening does not come through".into(),
+                    what: "the final writer did not open the volume in time".into(),
                 });
             }
             let Some(event) = self.schedule.pop() else { break };
@@ -260,7 +261,7 @@ impl World {
         self.writers.get(&self.current).map_or(0, |p| p.writer.groups())
     }
 
-    /// One of the last page reads was right.
+    /// Counts one verified page of the final verification.
     pub(super) fn compared(&mut self) {
         self.pages_left = self.pages_left.saturating_sub(1);
         if self.pages_left == 0 {
@@ -268,7 +269,7 @@ impl World {
         }
     }
 
-    /// Counts what network and disks have seen.
+    /// Adds the network and disk counters to the run's statistics.
     pub(super) fn finish_stats(&mut self) {
         self.stats.time = self.schedule.now();
         self.stats.faults_add("message lost", self.network.lost);

@@ -1,5 +1,5 @@
-//! An operator replaces members while faults strike, in clusters that have spare nodes. The steps are drawn from a stream of
-//! their own: what a seed means for everything else does not depend on them.
+//! A simulated operator that replaces group members during faults, in clusters with spare nodes. It uses a separate random stream,
+//! so it does not change the seed's other choices.
 
 use std::collections::BTreeSet;
 
@@ -12,11 +12,11 @@ use crate::meta::{MetaReply, MetaRequest, Question};
 use crate::rng::Rng;
 use crate::schedule::SECOND;
 
-/// Steps that take a replacement back, in a hundred.
+/// The percentage of steps that revert a replacement in progress.
 const REVERTED: u64 = 25;
 
 impl World {
-    /// Draws a step, and the time of the next one.
+    /// Performs a random replacement step and schedules the next one.
     pub(super) fn replace(&mut self) -> Checked {
         if self.phase != Phase::Faults {
             return Ok(());
@@ -29,14 +29,14 @@ impl World {
         self.memberships_are_sound()
     }
 
-    /// Asks for a step. Without a node that may succeed it is refused.
+    /// Submits an operator's step to the metadata service. A replacement is rejected if no node is eligible.
     pub(super) fn operate(&mut self, step: &MetaRequest) {
         if self.command(self.meta.volume, step.clone()).is_some() {
             self.stats.fault(if self.is_dropped() { "volume dropped" } else { "member replaced" });
         }
     }
 
-    /// The operator asks something of a volume; `None` if it is refused.
+    /// Sends an operator's request about a volume. Returns `None` if it is rejected.
     pub(super) fn command(&mut self, volume: VolumeId, request: MetaRequest) -> Option<MetaReply> {
         let up = (0..self.nodes.len()).filter(|node| self.nodes[*node].up);
         let alive: BTreeSet<NodeId> = up.map(|node| self.meta.nodes[node]).collect();
@@ -49,7 +49,7 @@ impl World {
 
 fn step(info: Option<sextant_meta::VolumeInfo>, rng: &mut Rng) -> Option<MetaRequest> {
     let pgs = info?.pgs;
-    // None in a volume that was never opened.
+    // A volume that was never opened has no groups.
     let group = pgs.get(rng.index(pgs.len()))?;
     let (pg, membership) = (group.pg, group.membership);
     let old = group.members[rng.index(group.members.len())].node;

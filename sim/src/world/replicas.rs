@@ -1,5 +1,5 @@
-//! Read replicas: each finds the writer, hears its log in order until the connection breaks, and looks for the writer again, which
-//! may be another one by then. The writer of a volume that follows another one hears that one's writer in the same way.
+//! Simulates read replicas. Each finds the writer, receives its log in order until the connection breaks, and then looks for the
+//! writer again, which may have changed. A follower volume's writer receives its source's log in the same way.
 
 use sextant_redo::{Batch, Lsn, VolumeId};
 use sextant_volume::Follower;
@@ -13,20 +13,20 @@ use crate::mutant::Mutant;
 use crate::schedule::{MS, SECOND, Time};
 use crate::writer::Writer;
 
-/// Mean time between two looks at what a writer has for a replica.
+/// The mean interval at which a writer's feed is polled for a replica.
 const LOOK: Time = 3 * MS;
-/// Of so many looks one finds the connection broken.
+/// One in this many polls breaks the connection.
 const BREAKS: u64 = 300;
-/// Of so many one finds the replica dead.
+/// One in this many polls kills the replica.
 const DIES: u64 = 2_000;
 
 /// A replica, and its connection to a writer if it has one.
 pub(super) struct Following {
     pub(super) replica: usize,
     writer: Option<(usize, Follower)>,
-    /// Counts connections: what an earlier one carried is dropped.
+    /// The connection's sequence number. Messages from earlier connections are dropped.
     life: u64,
-    /// When the last message arrives.
+    /// The arrival time of the last message sent.
     last: Time,
     /// The last record that was sent.
     sent: Lsn,
@@ -45,13 +45,13 @@ impl World {
         self.schedule.after(MS, Event::Alarm { writer: replica, timer: crate::writer::Timer::Client });
     }
 
-    /// That process looks for a writer to follow from now on.
+    /// Makes process `replica` start looking for a writer to follow.
     pub(super) fn listen(&mut self, replica: usize) {
         self.following.push(Following { replica, writer: None, life: 0, last: 0, sent: Lsn::ZERO });
         self.schedule.after(MS, Event::Follow { replica });
     }
 
-    /// A look at what the writer has for a replica.
+    /// Polls the writer's feed for a replica, and occasionally injects a fault.
     pub(super) fn follow(&mut self, replica: usize) -> Checked {
         if !self.writers.contains_key(&replica) {
             self.following.retain(|following| following.replica != replica);
@@ -82,7 +82,7 @@ impl World {
             self.following[at].writer = None;
             return self.find_writer(at, has, source);
         };
-        // Log that did not fit: the replica begins anew.
+        // The replica discarded its state because the log was inconsistent, so it must reconnect.
         if has.is_none() && self.following[at].last < self.schedule.now() {
             self.following[at].writer = None;
         }
@@ -92,7 +92,7 @@ impl World {
         Ok(())
     }
 
-    /// The replica connects to the writer that the metadata service names: of `source`, if it is a follower.
+    /// Connects a replica to the newest writer of its volume, or of `source` if it is a follower.
     fn find_writer(&mut self, at: usize, has: Option<Lsn>, source: Option<VolumeId>) -> Checked {
         let now = self.schedule.now();
         let volume = source.unwrap_or(self.meta.volume);
@@ -100,9 +100,9 @@ impl World {
         let serving = self.writers.iter().filter(|(_, process)| serves(&process.writer));
         let newest = serving.max_by_key(|(_, process)| process.writer.epoch);
         let heard = self.writers.get(&self.following[at].replica).map(|process| process.writer.epoch);
-        // Epochs of another volume say nothing.
+        // Epochs of different volumes are not comparable.
         let heard = heard.filter(|_| source.is_none());
-        // An engine that was replaced, and does not know it yet, is refused.
+        // The replica rejects a writer that was replaced but has not noticed.
         let may_follow =
             |process: &Process| process.writer.resume_at <= now && Some(process.writer.epoch) >= heard;
         let Some((writer, process)) = newest.filter(|(_, process)| may_follow(process)) else {
@@ -128,7 +128,7 @@ impl World {
         loop {
             let Some((_, follower)) = &mut self.following[at].writer else { return };
             let Ok((news, more)) = follower.take(now) else {
-                // Too far behind.
+                // The replica lags too far behind.
                 self.following[at].writer = None;
                 return;
             };
@@ -144,7 +144,7 @@ impl World {
         }
     }
 
-    /// Mutant: all that was sent counts as durable.
+    /// Implements the mutant that reports all sent log as durable.
     fn tell_early(&mut self, at: usize, message: &mut ToReplica) {
         let sent = &mut self.following[at].sent;
         match message {
@@ -165,7 +165,7 @@ impl World {
         self.schedule.at(following.last, Event::News { replica, life, news });
     }
 
-    /// A message reaches a replica.
+    /// Delivers a message to a replica.
     pub(super) fn on_news(&mut self, replica: usize, life: u64, news: ToReplica) -> Checked {
         let is_current = |following: &Following| following.replica == replica && following.life == life;
         if !self.following.iter().any(is_current) {
@@ -175,18 +175,18 @@ impl World {
         self.with_writer(replica, |w, _, _, out| w.on_news(news, out))
     }
 
-    /// The replicas end, and no others begin.
+    /// Stops all replicas permanently.
     pub(super) fn end_replicas(&mut self) {
         self.following.drain(..).for_each(|following| drop(self.writers.remove(&following.replica)));
     }
 
-    /// True when every replica still has its first cache.
+    /// Whether no replica has had to discard its cache.
     pub(crate) fn kept_their_caches(&self) -> bool {
         let process = |following: &Following| self.writers.get(&following.replica);
         self.following.iter().all(|following| process(following).is_some_and(|p| p.writer.caches() == 1))
     }
 
-    /// True when every replica has all that is durable.
+    /// Whether every replica has applied all durable log.
     pub(super) fn replicas_are_current(&self) -> bool {
         let vdl = self.writers.get(&self.current).map(|process| process.writer.vdl());
         let applied = |following: &Following| self.writers.get(&following.replica)?.writer.applied();

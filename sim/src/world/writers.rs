@@ -1,4 +1,4 @@
-//! Writers of a run: they start, and hear what nodes and the metadata service answer.
+//! Starts the writers of a run and delivers responses from nodes and the metadata service to them.
 
 use sextant_meta::MetaError;
 use sextant_redo::Lsn;
@@ -19,7 +19,7 @@ impl World {
         self.start_reaching(instance, Lsn::ZERO);
     }
 
-    /// Starts a writer of the volume that is played, whose opening has room for records up to `reach`.
+    /// Starts a writer for the volume under test, whose opening reserves room for records up to `reach`.
     pub(super) fn start_reaching(&mut self, instance: usize, reach: Lsn) {
         let Some(info) = self.meta.info() else { return };
         let number = self.next_writer;
@@ -36,7 +36,7 @@ impl World {
         self.with_writer(number, |_, _, _, _| ()).expect("a new writer only asks");
     }
 
-    /// Something happens to a writer, and its process goes on until all of it waits.
+    /// Applies `act` to a writer, runs its tasks until all are waiting, and checks and routes its output.
     pub(super) fn with_writer(
         &mut self,
         number: usize,
@@ -47,7 +47,7 @@ impl World {
         let mut outs = std::mem::take(&mut self.outs);
         let now = process.clock.read(now);
         process.writer.set_now(now);
-        // One that is still opening looks at no model.
+        // A writer that is still opening its volume does not use the model, so any model will do.
         let line = self.lines.get(&process.writer.volume).unwrap_or(&self.lines[&self.meta.volume]);
         act(&mut process.writer, now, &line.model, &mut outs);
         process.writer.run(&mut outs);
@@ -68,7 +68,7 @@ impl World {
         i11_liveness::queues_are_bounded("a writer", load)
     }
 
-    /// A writer hears what a node answers.
+    /// Delivers a node's reply to a writer.
     pub(super) fn hear(
         &mut self,
         writer: usize,

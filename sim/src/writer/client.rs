@@ -1,5 +1,5 @@
-//! The client of a writer, which works on the volume as an engine does: mini-transactions over many pages and groups from a
-//! cache that is filled by page reads, page reads to look, a snapshot of the past.
+//! The workload of a simulated writer. Like an engine, it logs mini-transactions across pages and groups from a page cache, reads
+//! pages, and holds an old snapshot.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -20,29 +20,29 @@ use crate::profile::Profile;
 use crate::rng::Rng;
 use crate::schedule::{MS, Time};
 
-/// Pages kept in the cache at most.
+/// The maximum number of cached pages.
 const CACHE_PAGES: usize = 24;
-/// Page reads under way at most.
+/// The maximum number of page reads in flight.
 const READS_MAX: usize = 8;
-/// Between two moves of the read floor, as in the engine. Reads that were sent before are answered by then, or sent again.
+/// The interval at which the minimum read point advances, as in the engine. By then, earlier reads have completed or are retried.
 const FLOOR_GAP: Time = 250 * MS;
 
-/// Why a page is read.
+/// The purpose of a page read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ReadKind {
-    /// To change it.
+    /// Loads the page into the cache in order to change it.
     Fill,
-    /// To look.
+    /// Reads the page without caching it.
     Look,
-    /// To compare at the end.
+    /// Reads the page for the final verification.
     Final,
 }
 
-/// A mini-transaction that waits to be durable.
+/// A logged mini-transaction that is not durable yet.
 struct Waiting {
-    /// Its first record.
+    /// The LSN of the first record.
     first: Lsn,
-    /// Its last record, a consistency point.
+    /// The LSN of the last record, which is a consistency point.
     cpl: Lsn,
     /// Index of the last record's group.
     group: usize,
@@ -50,17 +50,18 @@ struct Waiting {
 
 struct Snapshot {
     at: Lsn,
-    /// The last record of each group there.
+    /// The last record of each group as of the snapshot.
     lasts: Vec<Lsn>,
     reads_left: u32,
-    /// Its reads under way.
+    /// The number of the snapshot's reads in flight.
     reading: Rc<Cell<u32>>,
 }
 
-/// A page that was read: which, why, the VDL when it was asked for, the point that was asked for, and its image if it came.
+/// A finished page read: the page, the purpose, the VDL at the time of the request, the requested read point, and the image if the
+/// read succeeded.
 type PageRead = (PageId, ReadKind, Lsn, Option<Lsn>, Option<Page>);
 
-/// What the client's tasks have to tell.
+/// Results from the client's tasks that have not been reported to the world yet.
 #[derive(Default)]
 struct Told {
     acked: Vec<Lsn>,
@@ -70,27 +71,27 @@ struct Told {
     lost: Option<VolumeError>,
 }
 
-/// See the module.
+/// The workload that runs on an open volume.
 pub(super) struct Client {
     volume: Arc<Volume>,
     seam: Seam,
     profile: Profile,
     mutant: Option<Mutant>,
     rng: Rng,
-    /// Groups that can be written.
+    /// The number of writable groups.
     groups: Rc<Cell<u64>>,
     cache: BTreeMap<PageId, Page>,
-    /// Pages on their way into the cache.
+    /// Pages that are being loaded into the cache.
     filling: BTreeSet<PageId>,
     reading: usize,
     waiting: VecDeque<Waiting>,
-    /// Transactions that may commit.
+    /// Open transactions, which the driver expects to commit.
     open: Vec<OpenTransaction>,
     snapshot: Option<Snapshot>,
     statements: u64,
-    /// Pages of a restored volume that it is to log itself, once it has its groups.
+    /// The pages that a restored volume must still copy from its origin. Set once all groups exist.
     to_bring: Option<BTreeSet<PageId>>,
-    /// When the read floor moves next, and to where.
+    /// When the minimum read point next advances, and to which LSN.
     floor: (Time, Lsn),
     told: Rc<RefCell<Told>>,
 }
@@ -125,7 +126,7 @@ impl Client {
         client
     }
 
-    /// Adds groups until there are as many as the run has.
+    /// Spawns a task that adds groups until the volume has as many as the profile specifies.
     pub(super) fn grow(&self) {
         let (volume, groups) = (Arc::clone(&self.volume), Rc::clone(&self.groups));
         let (wanted, pages) = (u64::from(self.profile.groups), self.profile.pages_per_pg);
@@ -140,7 +141,7 @@ impl Client {
         }));
     }
 
-    /// Waits for the loss of the volume.
+    /// Spawns a task that records the error when the volume is lost.
     fn listen(&self) {
         let (volume, told) = (Arc::clone(&self.volume), Rc::clone(&self.told));
         self.seam.spawn(Box::pin(async move {
@@ -161,14 +162,14 @@ impl Client {
         self.told.borrow().lost.clone()
     }
 
-    /// True when everything logged is durable, no read is under way, and the volume has all its groups.
+    /// Whether everything logged is durable, no read is in flight, and the volume has all its groups.
     pub(super) fn is_idle(&self) -> bool {
         let grown = self.groups.get() >= u64::from(self.profile.groups);
         grown && self.waiting.is_empty() && self.reading == 0 && self.snapshot.is_none()
     }
 
-    /// The lowest point that is still read at. Reads at the VDL are not: they are sent again where storage collects below a
-    /// newer floor.
+    /// Returns the oldest read point in use. Reads at the VDL do not hold it back, because they are retried if storage has
+    /// collected their version.
     pub(super) fn oldest_read(&self) -> Lsn {
         self.snapshot.as_ref().map_or(self.volume.vdl(), |snapshot| snapshot.at)
     }
@@ -177,7 +178,7 @@ impl Client {
         self.groups.get() * self.profile.pages_per_pg
     }
 
-    /// One step of the workload.
+    /// Performs one step of the workload.
     pub(super) fn step(
         &mut self,
         now: Time,
@@ -190,7 +191,7 @@ impl Client {
         out.push(Out::Timer { after, timer: Timer::Client });
         self.move_floor(now);
         if !working {
-            // A reader that has come to its end holds no read point: storage nodes may have no room until it is given up.
+            // Release the snapshot when idle: storage nodes may be out of memory until its read point is released.
             self.snapshot = None;
             self.open.clear();
         }
@@ -227,11 +228,11 @@ impl Client {
         self.floor = (now + FLOOR_GAP, self.volume.vdl());
     }
 
-    /// Logs a mini-transaction over pages that are in the cache; fetches those that are not.
+    /// Logs a mini-transaction over random pages, or first loads those that are not cached.
     fn change(&mut self, out: &mut Vec<Out>) {
         let pages = self.pages();
         let wanted = self.rng.between(1, self.profile.mtr_pages as u64);
-        // A clone leaves every third page alone, so that these always come from its origin.
+        // A clone never changes every third page, so that reads of those pages always go to its origin.
         let is_clone = self.volume.begins() > Lsn::ZERO && !self.volume.copies_origin();
         let spare = |page: u64| PageId(page - u64::from(is_clone && page % 3 == 2));
         let chosen: Vec<PageId> = (0..wanted).map(|_| spare(self.rng.below(pages))).collect();
@@ -247,8 +248,8 @@ impl Client {
         self.log(&mut mtr, out);
     }
 
-    /// Logs the next page of a restored volume that it has from its origin alone, as an engine does in the background. Behind the last one
-    /// the origin is given up.
+    /// Logs the next page that a restored volume has only in its origin, as an engine does in the background. Releases the origin
+    /// after the last page.
     fn bring(&mut self, out: &mut Vec<Out>) {
         let (pages, has_all) = (self.pages(), self.groups.get() >= u64::from(self.profile.groups));
         if !has_all || !self.volume.copies_origin() {
@@ -276,13 +277,13 @@ impl Client {
         let volume = Arc::clone(&self.volume);
         self.seam.spawn(Box::pin(async move {
             if volume.durable(volume.last()).await.is_ok() {
-                // The next writer does it again, if this fails.
+                // If this fails, the next writer retries it.
                 let _ = volume.forget_origin().await;
             }
         }));
     }
 
-    /// Logs a mini-transaction over cached pages; false where there is no room for it now.
+    /// Logs a mini-transaction over cached pages. Returns false if no log space can be reserved now.
     fn log(&mut self, mtr: &mut Mtr, out: &mut Vec<Out>) -> bool {
         let Some(reservation) = self.volume.try_reserve(mtr.max_log_bytes() as u64) else { return false };
         let cpl = self.volume.append(reservation, mtr, &mut |_| ());
@@ -301,7 +302,7 @@ impl Client {
         true
     }
 
-    /// The first record that a restored volume has of a page brings all of it, as engines write it.
+    /// Adds a page to the mini-transaction. As in the engine, a branch's first record for a page includes the full page image.
     fn begin_record(&self, mtr: &mut Mtr, page: PageId) -> Option<usize> {
         let cached = self.cache.get(&page)?;
         let before = cached.lsn();
@@ -351,7 +352,7 @@ impl Client {
         }
     }
 
-    /// Forgets a page now and then: one that is durable, as an engine may.
+    /// Occasionally evicts a page whose changes are durable, as an engine may.
     fn evict(&mut self) {
         let vdl = self.volume.vdl();
         let crowded = self.cache.len() > CACHE_PAGES;
@@ -383,7 +384,7 @@ impl Client {
         }
     }
 
-    /// A statement that must see everything acknowledged before it came.
+    /// Simulates a statement that must see every commit acknowledged before it arrived.
     fn read_newest(&mut self, out: &mut Vec<Out>) {
         if self.volume.holds_lease() {
             return out.push(Out::Newest { statement: None });
@@ -426,7 +427,7 @@ impl Client {
         }
     }
 
-    /// Reads pages as an engine does: several are asked for together, and singly what does not come that way.
+    /// Reads pages as an engine does: in one batch, falling back to single reads for pages that the batch did not return.
     fn read(&mut self, pages: Vec<PageId>, kind: ReadKind) {
         self.reading += pages.len();
         let (volume, told) = (Arc::clone(&self.volume), Rc::clone(&self.told));
@@ -443,13 +444,13 @@ impl Client {
         }));
     }
 
-    /// Reads every page for the comparison at the end.
+    /// Reads every page for the final verification.
     pub(super) fn read_all(&mut self) {
         self.snapshot = None;
         self.read((0..self.pages()).map(PageId).collect(), ReadKind::Final);
     }
 
-    /// Tells which commits are durable and which pages came.
+    /// Reports the commits that became durable and the reads that completed.
     pub(super) fn tell(&mut self, out: &mut Vec<Out>) {
         let told = {
             let mut told = self.told.borrow_mut();
@@ -483,7 +484,7 @@ impl Client {
         }
     }
 
-    /// Mutants: the client is answered before its mini-transaction is durable.
+    /// Implements the mutants that acknowledge a commit before its mini-transaction is durable.
     fn acknowledge_early(&mut self, out: &mut Vec<Out>) {
         let (vcl, groups) = (self.volume.vcl(), self.volume.status().groups);
         let early = |waiting: &mut Waiting| match self.mutant {
@@ -496,7 +497,7 @@ impl Client {
     }
 }
 
-/// Applies a logged change to the cached page, by redo's own code.
+/// Applies a logged change to the cached page, using the redo crate's code.
 fn apply(cached: &mut Page, change: &sextant_redo::PageChange) {
     for patch in sextant_redo::patch::Patches::new(&change.patches).flatten() {
         patch.apply(&mut cached.0, change.lsn);

@@ -1,4 +1,4 @@
-//! A writer's end of a connection: bytes on the driver's side, whole messages on the world's.
+//! A writer's end of a simulated connection, which converts between the driver's bytes and the world's messages.
 
 use std::cell::{Cell, RefCell};
 use std::io::{self, ErrorKind, IoSlice};
@@ -12,18 +12,18 @@ use sextant_volume::host::Connection;
 
 use super::machine::Sent;
 
-/// Bytes that may wait for the network. Little, so that the driver meets a full buffer and partial writes.
+/// The send buffer size. It is small so that the driver encounters a full buffer and partial writes.
 const BUFFER: usize = 64 << 10;
 
-/// See the module.
+/// A writer's end of a simulated connection.
 pub(super) struct Link {
     number: u64,
     sent: Rc<RefCell<Vec<Sent>>>,
-    /// Received and not read yet.
+    /// Bytes received but not yet read.
     received: RefCell<BytesMut>,
-    /// Written, not a whole frame yet.
+    /// Bytes written that do not form a complete frame yet.
     written: RefCell<BytesMut>,
-    /// Bytes of frames on their way.
+    /// The number of bytes in flight.
     waiting: Cell<usize>,
     is_reset: Cell<bool>,
     reader: RefCell<Option<Waker>>,
@@ -57,7 +57,7 @@ impl Link {
         wake(&self.writer);
     }
 
-    /// True when a task waits for room.
+    /// Frees `bytes` of the send buffer. Returns whether a task was waiting for space.
     pub(super) fn delivered(&self, bytes: usize) -> bool {
         self.waiting.set(self.waiting.get().saturating_sub(bytes));
         wake(&self.writer)
@@ -67,7 +67,7 @@ impl Link {
         if self.is_reset.get() { Err(ErrorKind::ConnectionReset.into()) } else { Ok(()) }
     }
 
-    /// Hands whole frames to the network.
+    /// Passes all complete frames to the network.
     fn send_whole_frames(&self) {
         let mut written = self.written.borrow_mut();
         while let Some(frame) = frame::decode(&mut written).expect("the driver writes frames") {

@@ -1,5 +1,5 @@
-//! The metadata service as a writer's driver sees it ([`Directory`]): a question becomes a message of the world, and its answer
-//! comes back as one, or never.
+//! The simulated [`Directory`], through which a writer's driver reaches the metadata service. Requests and responses are simulated
+//! messages, which may be lost.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -22,18 +22,18 @@ use crate::archive::{ProcessArchive, SimArchive};
 use crate::meta::{CLUSTER, LEASE, MetaReply, MetaRequest, Question};
 use crate::mutant::Mutant;
 
-/// A question is answered by then, or it failed.
+/// The timeout for a metadata request.
 const PATIENCE: Duration = Duration::from_millis(400);
 
 type Heard = Result<MetaReply, MetaError>;
 
-/// See the module.
+/// One writer's client for the simulated metadata service.
 pub(super) struct SimDirectory {
     machine: Rc<Machine>,
     mutant: Option<Mutant>,
     next: Cell<u64>,
     waiting: RefCell<BTreeMap<u64, oneshot::Sender<Heard>>>,
-    /// What the volume was like before a step was refused: only a mutant looks.
+    /// The last volume description that was fetched. Only a mutant uses it.
     before: RefCell<Option<VolumeInfo>>,
     archive: Option<Rc<SimArchive>>,
 }
@@ -48,14 +48,14 @@ impl SimDirectory {
         SimDirectory { machine, mutant, next, waiting, before, archive }
     }
 
-    /// An answer has come. One that is not waited for any more is dropped.
+    /// Delivers a response. It is dropped if no task is waiting for it.
     pub(super) fn answer(&self, id: u64, reply: Heard) {
         if let Some(waiting) = self.waiting.borrow_mut().remove(&id) {
             let _ = waiting.send(reply);
         }
     }
 
-    /// The archives as this process sees them, if the run has one.
+    /// Returns this process's access to the archives, if the run has one.
     pub(super) fn archives(&self) -> Option<Archives> {
         let (archive, host) = (self.archive.clone()?, Rc::clone(&self.machine.host));
         Some(Rc::new(move |name: &str| -> Rc<dyn Archive> {
@@ -88,7 +88,8 @@ impl SimDirectory {
         volume_of(self.ask(volume, request).await?)
     }
 
-    /// A step of a replacement. Mutant: the writer does not look what the members are once one was refused.
+    /// Requests a replacement step. Under the `RepeatStep` mutant, a rejection returns the stale membership, so that the writer
+    /// does not refresh it.
     async fn ask_for_step(&self, volume: VolumeId, request: MetaRequest) -> Result<VolumeInfo, MetaError> {
         let answer = self.ask_for_volume(volume, request).await;
         let refused = matches!(answer, Err(MetaError::Refused { .. } | MetaError::StaleMembership { .. }));
@@ -155,7 +156,7 @@ impl Directory for SimDirectory {
         })
     }
 
-    /// Writers of the simulator end without a word.
+    /// Does nothing, because simulated writers exit without releasing their lease.
     fn release<'a>(
         &'a self,
         _: VolumeId,

@@ -1,5 +1,5 @@
-//! The machine under a writer: the driver's own seam ([`Host`]) in virtual time. Tasks run on the process's executor, timers
-//! are events of the schedule, connections carry frames that the world delivers.
+//! A writer's simulated machine, which implements the driver's [`Host`] trait in virtual time. Tasks run on the process's
+//! executor, timers are scheduled events, and connections carry frames that the world delivers.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -22,20 +22,20 @@ use crate::node::agenda::{Agenda, Due, SimHost};
 use crate::profile::Profile;
 use crate::schedule::Time;
 
-/// What a writer's process hands to the network.
+/// A network action of a writer's process.
 #[derive(Debug)]
 pub(crate) enum Sent {
-    /// It wants a connection to a node.
+    /// Opens a connection to a node.
     Dial { link: u64, node: usize },
-    /// A frame of so many bytes.
+    /// Sends a request frame of `bytes` bytes.
     Frame { link: u64, id: u64, request: Request, bytes: usize },
-    /// It has closed the connection.
+    /// Closes a connection.
     Close { link: u64 },
-    /// A question to the metadata service.
+    /// Sends a request to the metadata service.
     ToMeta { id: u64, request: Question },
 }
 
-/// The process's clock, as all of its threads would see it.
+/// The process's clock, in a form that can be shared between threads.
 #[derive(Default)]
 struct SimClock(AtomicU64);
 
@@ -45,24 +45,24 @@ impl Clock for SimClock {
     }
 }
 
-/// See the module.
+/// The executor, clock and connections of one writer process.
 pub(crate) struct Machine {
     pub(super) host: Rc<SimHost>,
     clock: Arc<SimClock>,
     agenda: Rc<Agenda>,
     sent: Rc<RefCell<Vec<Sent>>>,
-    /// Number of the next connection; no two writers share one.
+    /// The number of the next connection, unique across writers.
     next_link: Cell<u64>,
     dialing: RefCell<BTreeMap<u64, oneshot::Sender<bool>>>,
     links: RefCell<BTreeMap<u64, Weak<Link>>>,
-    /// The node at the other end of each connection that was ever asked for.
+    /// The target node of every connection ever attempted.
     nodes: RefCell<BTreeMap<u64, usize>>,
-    /// Seconds of the calendar for each that passes; 0 where nobody asks for one.
+    /// Wall-clock seconds per simulated second, or 0 if the run needs no wall clock.
     calendar: u64,
 }
 
 impl Machine {
-    /// The machine of writer `number`.
+    /// Creates the machine of writer `number`.
     pub(super) fn new(number: usize, profile: &Profile) -> Machine {
         let agenda = Rc::new(Agenda::default());
         Machine {
@@ -83,50 +83,50 @@ impl Machine {
         self.clock.0.store(now, SeqCst);
     }
 
-    /// Runs the process until all of it waits.
+    /// Runs the process's tasks until all are waiting.
     pub(super) fn run(&self) {
         self.host.executor.run();
     }
 
-    /// Tasks that wait.
+    /// Returns the number of unfinished tasks.
     pub(super) fn tasks(&self) -> usize {
         self.host.executor.len()
     }
 
-    /// Ends the process.
+    /// Kills the process.
     pub(super) fn kill(&self) {
         self.host.kill();
     }
 
-    /// Hands something to the network.
+    /// Queues a network action for the world.
     pub(super) fn send(&self, sent: Sent) {
         self.sent.borrow_mut().push(sent);
     }
 
-    /// What was sent since the last call.
+    /// Removes and returns the network actions since the last call.
     pub(super) fn take_sent(&self) -> Vec<Sent> {
         self.sent.take()
     }
 
-    /// Timers that were set since the last call.
+    /// Removes and returns the timers set since the last call.
     pub(super) fn take_timers(&self) -> Vec<Due> {
         self.agenda.take()
     }
 
-    /// A timer has run out.
+    /// Fires an expired timer.
     pub(super) fn fire(&self, number: u64) {
         self.host.fire(number);
     }
 
-    /// A node has taken a connection, or refused it.
+    /// Completes a connection attempt that a node has accepted or refused.
     pub(super) fn dialed(&self, link: u64, accepted: bool) {
         if let Some(dialing) = self.dialing.borrow_mut().remove(&link) {
-            // The driver may have given up.
+            // The driver may have timed out.
             let _ = dialing.send(accepted);
         }
     }
 
-    /// The node at the other end of a connection.
+    /// Returns the node at the other end of a connection.
     pub(super) fn node_of(&self, link: u64) -> usize {
         self.nodes.borrow()[&link]
     }
@@ -135,27 +135,27 @@ impl Machine {
         self.links.borrow().get(&link).and_then(Weak::upgrade)
     }
 
-    /// A reply has arrived.
+    /// Delivers a reply on a connection.
     pub(super) fn receive(&self, link: u64, id: u64, reply: &Reply) {
         if let Some(link) = self.link(link) {
             link.receive(id, reply);
         }
     }
 
-    /// A connection broke.
+    /// Marks a connection as reset.
     pub(super) fn reset(&self, link: u64) {
         if let Some(link) = self.link(link) {
             link.reset();
         }
     }
 
-    /// So many bytes have left the connection's buffer. True when a task waits for that.
+    /// Frees `bytes` of a connection's send buffer. Returns whether a task was waiting for space.
     pub(super) fn delivered(&self, link: u64, bytes: usize) -> bool {
         self.link(link).is_some_and(|link| link.delivered(bytes))
     }
 }
 
-/// The seam as the driver holds it.
+/// The driver's `Host` implementation for a simulated machine.
 pub(super) struct Seam(pub(super) Rc<Machine>);
 
 impl Host for Seam {

@@ -1,16 +1,16 @@
-//! A writer process: the storage driver itself over a machine, a network and a metadata service in virtual time, and a client
-//! that works on the volume as an engine does. Events go in, [`Out`]s come out; the world performs them.
+//! A simulated writer process: the real storage driver on a simulated machine, network and metadata service, with a client that
+//! uses the volume like an engine. It consumes events and produces [`Out`]s, which the world performs.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `machine` | the driver's seam to clock, timers, tasks and connections |
-//! | `connection` | bytes on the driver's side, messages on the world's |
-//! | `directory` | the driver's seam to the metadata service |
+//! | `machine` | the driver's clock, timers, tasks and connections |
+//! | `connection` | conversion between the driver's bytes and the world's messages |
+//! | `directory` | the driver's interface to the metadata service |
 //! | `client` | the workload: mini-transactions and page reads |
-//! | `out` | what it tells |
-//! | `region` | in place of the workload: the log of a volume that this one follows |
-//! | `replica` | in place of all that: who follows a writer's log |
-//! | `sabotage` | mutants, between driver and network |
+//! | `out` | the process's actions and reports |
+//! | `region` | a follower volume, which copies another volume's log instead of running the workload |
+//! | `replica` | a read replica, which only follows a writer's log |
+//! | `sabotage` | mutants, injected between driver and network |
 
 mod client;
 mod connection;
@@ -52,44 +52,44 @@ use region::Follower;
 use replica::Replica;
 use sabotage::{Fate, Sabotage};
 
-/// An opening gives up.
+/// The timeout for opening the volume.
 const OPENING_DEADLINE: Duration = Duration::from_secs(20);
 
-/// What a writer is started for.
+/// The startup parameters of a writer.
 #[derive(Debug, Clone)]
 pub(crate) struct Task {
-    /// It names itself after this.
+    /// The index from which the writer's instance name is derived.
     pub(crate) instance: usize,
     /// The volume's name.
     pub(crate) name: String,
-    /// See [`Opener::reach`].
+    /// The LSN up to which the opening reserves room; see [`Opener::reach`].
     pub(crate) reach: Lsn,
-    /// The volume follows another one: only a mutant is told.
+    /// Whether the volume follows another one. Only a mutant uses this.
     pub(crate) follows: bool,
 }
 
-/// Alarms of a writer.
+/// The kinds of timers that a writer sets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Timer {
-    /// One of its machine's timers.
+    /// A timer of the writer's machine.
     Machine(u64),
     /// The client's next step.
     Client,
 }
 
-/// See the module.
+/// A simulated engine process, acting as a writer, follower or read replica.
 pub(crate) struct Writer {
     pub(crate) instance: usize,
-    /// Of the volume that it asks for.
+    /// The name of the volume that the writer requested.
     pub(crate) name: String,
-    /// Known once the volume is open.
+    /// The volume's ID, known once it is open.
     pub(crate) volume: VolumeId,
     pub(crate) alive: bool,
-    /// It stands still until then.
+    /// The time until which the process is paused.
     pub(crate) resume_at: Time,
-    /// Zero until the volume is open.
+    /// The volume epoch, or zero until the volume is open.
     pub(crate) epoch: VolumeEpoch,
-    /// The client logs new mini-transactions.
+    /// Whether the client logs new mini-transactions.
     pub(crate) working: bool,
     profile: Profile,
     mutant: Option<Mutant>,
@@ -98,18 +98,18 @@ pub(crate) struct Writer {
     directory: Rc<SimDirectory>,
     opened: oneshot::Receiver<OpenResult>,
     client: Option<Client>,
-    /// The volume takes another one's log.
+    /// Present if the volume copies another volume's log.
     follower: Option<Follower>,
-    /// It follows another process and writes nothing.
+    /// Present if this process is a read replica.
     replica: Option<Replica>,
     points: (Lsn, Lsn),
-    /// Page reads under way, by connection and request.
+    /// Page reads in flight, by connection and request ID.
     reads: BTreeMap<(u64, u64), (Vec<PageId>, Lsn)>,
     sabotage: Option<Sabotage>,
 }
 
 impl Writer {
-    /// Starts the process: writer `number` of the run.
+    /// Starts writer `number` of the run.
     pub(crate) fn start(
         (number, task): (usize, Task),
         profile: &Profile,
@@ -181,12 +181,12 @@ impl Writer {
         }
     }
 
-    /// True while it opens the volume.
+    /// Whether the writer is still opening the volume.
     pub(crate) fn is_opening(&self) -> bool {
         self.alive && self.client.is_none() && self.replica.is_none()
     }
 
-    /// True once it can be written.
+    /// Whether the volume is open for writing.
     pub(crate) fn is_serving(&self) -> bool {
         self.alive && self.client.is_some()
     }
@@ -195,32 +195,32 @@ impl Writer {
         self.client.as_ref().map_or(Lsn::ZERO, |client| client.volume().vdl())
     }
 
-    /// What replicas of this writer follow, once it serves.
+    /// Returns the log feed for replicas, once the volume is open.
     pub(crate) fn feed(&self) -> Option<Arc<Feed>> {
         self.client.as_ref().and_then(|client| client.volume().feed())
     }
 
-    /// How often this replica has begun with an empty cache.
+    /// Returns how many times this replica has started with an empty cache.
     pub(crate) fn caches(&self) -> u64 {
         self.replica.as_ref().map_or(0, Replica::caches)
     }
 
-    /// All log up to there has come to this replica or follower; `None` while it has nothing, or does not listen.
+    /// Returns the LSN up to which this replica or follower has received all log, or `None` if it has no log or is not listening.
     pub(crate) fn newest(&self) -> Option<Lsn> {
         self.replica.as_ref().and_then(Replica::newest).or_else(|| self.follower.as_ref()?.has())
     }
 
-    /// The volume whose log its own takes, if it does.
+    /// Returns the source volume, if this process is a follower.
     pub(crate) fn source(&self) -> Option<VolumeId> {
         self.follower.as_ref().map(Follower::source)
     }
 
-    /// The last mini-transaction in this replica's cached pages.
+    /// Returns the LSN of the last mini-transaction that this replica has applied.
     pub(crate) fn applied(&self) -> Option<Lsn> {
         self.replica.as_ref().and_then(Replica::applied)
     }
 
-    /// The writer that this replica follows says something.
+    /// Handles a message from the writer that this replica or follower follows.
     pub(crate) fn on_news(&mut self, news: ToReplica, out: &mut Vec<Out>) {
         if let Some(replica) = &mut self.replica {
             replica.hear(news, out);
@@ -230,42 +230,42 @@ impl Writer {
         }
     }
 
-    /// Protection groups that the client may write to.
+    /// Returns the number of protection groups that the client can write to.
     pub(crate) fn groups(&self) -> u64 {
         self.client.as_ref().map_or(0, Client::groups)
     }
 
-    /// The lowest point that something here still reads at.
+    /// Returns the oldest read point that this process still uses.
     pub(crate) fn oldest_read(&self) -> Lsn {
         self.client.as_ref().map_or(Lsn::ZERO, Client::oldest_read)
     }
 
-    /// True when everything logged is durable and no read is under way.
+    /// Whether everything logged is durable and no read is in flight.
     pub(crate) fn is_idle(&self) -> bool {
         self.client.as_ref().is_some_and(Client::is_idle)
     }
 
-    /// Tasks that wait.
+    /// Returns the number of unfinished tasks.
     pub(crate) fn load(&self) -> usize {
         self.machine.tasks()
     }
 
-    /// A node has taken a connection, or refused it.
+    /// Completes a connection attempt that a node has accepted or refused.
     pub(crate) fn on_dialed(&mut self, link: u64, accepted: bool) {
         self.machine.dialed(link, accepted);
     }
 
-    /// A connection broke.
+    /// Handles a connection reset.
     pub(crate) fn on_reset(&mut self, link: u64) {
         self.machine.reset(link);
     }
 
-    /// The network has taken so many bytes of a connection. True when a task waits for that.
+    /// Frees `bytes` of a connection's send buffer. Returns whether a task was waiting for space.
     pub(crate) fn on_delivered(&mut self, link: u64, bytes: usize) -> bool {
         self.machine.delivered(link, bytes)
     }
 
-    /// A storage node has answered.
+    /// Handles a storage node's reply.
     pub(crate) fn on_reply(&mut self, node: usize, link: u64, id: u64, mut reply: Reply, out: &mut Vec<Out>) {
         if let Some((pages, read_point)) = self.reads.remove(&(link, id)) {
             let served = |(page, image): (PageId, Option<Bytes>)| {
@@ -276,7 +276,7 @@ impl Writer {
                 Reply::PageResults(results) => {
                     out.extend(pages.into_iter().zip(results.iter().map(image_of)).filter_map(served));
                 }
-                // A replica asks again, at a newer point.
+                // A replica retries at a newer read point, so its errors are not checked.
                 Reply::Error(_) if self.replica.is_some() => {}
                 Reply::Error(error) => {
                     let floor = self.oldest_read();
@@ -292,12 +292,12 @@ impl Writer {
         }
     }
 
-    /// The metadata service has answered.
+    /// Handles a response from the metadata service.
     pub(crate) fn on_meta(&mut self, id: u64, reply: Result<MetaReply, MetaError>) {
         self.directory.answer(id, reply);
     }
 
-    /// An alarm.
+    /// Handles an expired timer.
     pub(crate) fn on_timer(&mut self, now: Time, timer: Timer, model: &Model, out: &mut Vec<Out>) {
         match (timer, &mut self.client) {
             (Timer::Machine(number), _) => self.machine.fire(number),
@@ -310,19 +310,19 @@ impl Writer {
         }
     }
 
-    /// Reads every page for the comparison at the end.
+    /// Reads every page for the final verification.
     pub(crate) fn read_all(&mut self) {
         if let Some(client) = &mut self.client {
             client.read_all();
         }
     }
 
-    /// Its clock shows `now`.
+    /// Sets the process's clock to `now`.
     pub(crate) fn set_now(&mut self, now: Time) {
         self.machine.set_now(now);
     }
 
-    /// Lets the process go on until all of it waits, and tells what it did.
+    /// Runs the process's tasks until all are waiting, and appends its actions and reports to `out`.
     pub(crate) fn run(&mut self, out: &mut Vec<Out>) {
         self.machine.run();
         if self.client.is_none()
@@ -351,7 +351,7 @@ impl Writer {
             replica.tell(out);
         }
         loop {
-            // A mutant may have answered.
+            // A mutant may have forged a reply, which wakes more tasks.
             self.machine.run();
             let sent = self.machine.take_sent();
             if sent.is_empty() {
@@ -378,13 +378,13 @@ impl Writer {
                 self.follower =
                     Some(Follower::start(volume, upstream, &self.machine, &self.directory, &self.profile));
             }
-            // Without groups the client does nothing but move the read floor.
+            // A follower's client gets no groups, so it only advances the minimum read point.
             None => client.grow(),
         }
         self.client = Some(client);
     }
 
-    /// Hands on what the driver sent, unless a mutant has other plans.
+    /// Forwards the driver's network action to the world, unless a mutant alters or drops it.
     fn pass_on(&mut self, sent: Sent, out: &mut Vec<Out>) {
         match sent {
             Sent::Dial { link, node } => out.push(Out::Dial { link, node }),
@@ -437,12 +437,12 @@ impl Writer {
 
 impl Drop for Writer {
     fn drop(&mut self) {
-        // Tasks hold the machine, and the machine its tasks.
+        // Break the reference cycle between the machine and its tasks.
         self.machine.kill();
     }
 }
 
-/// The page that a result stands for, if there is one.
+/// Returns the page image for a read result, or `None` if the read failed.
 fn image_of(result: &PageResult) -> Option<Bytes> {
     match result {
         PageResult::Image(image) => Some(image.clone()),

@@ -1,4 +1,4 @@
-//! What leaves a writer's process: the world carries it, or checks it.
+//! The output of a writer process, which the world delivers or checks.
 
 use bytes::Bytes;
 use sextant_redo::wire::{Request, SegmentError};
@@ -8,15 +8,15 @@ use super::{ReadKind, Timer};
 use crate::meta::Question;
 use crate::schedule::Time;
 
-/// What a writer wants done, or tells.
+/// An action that a writer requests, or an event that it reports for checking.
 #[derive(Debug)]
 pub(crate) enum Out {
-    /// It wants a connection.
+    /// Opens a connection to a node.
     Dial {
         link: u64,
         node: usize,
     },
-    /// A frame on a connection; `to` is the node that gets it, unless that is the connection's own.
+    /// Sends a frame on a connection. If `to` is set, that node receives it instead of the connection's own.
     Frame {
         link: u64,
         id: u64,
@@ -24,7 +24,7 @@ pub(crate) enum Out {
         bytes: usize,
         to: Option<usize>,
     },
-    /// It has closed a connection.
+    /// Closes a connection.
     Close {
         link: u64,
     },
@@ -36,31 +36,31 @@ pub(crate) enum Out {
         after: Time,
         timer: Timer,
     },
-    /// An opening is through.
+    /// The volume was opened.
     Opened {
         vdl: Lsn,
         base: Lsn,
     },
-    /// A mini-transaction stands in the log.
+    /// A mini-transaction was appended to the log.
     Logged {
         first: Lsn,
         cpl: Lsn,
         changes: Vec<(PageId, Lsn, u32)>,
     },
-    /// One of another volume's log does, under the same LSNs.
+    /// A mini-transaction of another volume was appended, with its original LSNs.
     Copied {
         changes: Vec<(PageId, Lsn)>,
     },
-    /// A volume that follows another one is to be opened again, with room for records up to there.
+    /// A follower volume must be reopened, with room for records up to `reach`.
     Again {
         reach: Lsn,
     },
-    /// The points moved.
+    /// The VCL or VDL advanced.
     Points {
         vcl: Lsn,
         vdl: Lsn,
     },
-    /// The client was told that its commit is durable.
+    /// A commit was acknowledged to the client.
     Acked {
         cpl: Lsn,
     },
@@ -70,13 +70,13 @@ pub(crate) enum Out {
         read_point: Lsn,
         image: Bytes,
     },
-    /// A copy has refused to.
+    /// A copy has rejected a page read.
     Refused {
         read_point: Lsn,
         floor: Lsn,
         error: SegmentError,
     },
-    /// The client was given a page that it asked for when the VDL was `since`, or as of `at`.
+    /// The client received a page. It requested the version at `at`, or else the latest one when the VDL was `since`.
     Read {
         page: PageId,
         since: Lsn,
@@ -84,30 +84,31 @@ pub(crate) enum Out {
         image: Page,
         kind: ReadKind,
     },
-    /// A statement has come that reads the newest state, and waits until that is known to be this writer's.
+    /// A statement that needs the latest state has arrived and waits for the epoch to be confirmed.
     Asked {
         statement: u64,
     },
-    /// It is: by the lease at once, or because storage has confirmed it for that statement.
+    /// The writer's state is known to be the latest: by its lease if `statement` is `None`, or else by storage's confirmation for
+    /// that statement.
     Newest {
         statement: Option<u64>,
     },
-    /// A replica was told that log is durable up to there, and has applied it.
+    /// A replica learned that the log is durable up to `vdl`, and has applied it.
     Heard {
         vdl: Lsn,
     },
-    /// A page in a replica's cache, which has the log up to `applied`.
+    /// A page in the cache of a replica that has applied the log up to `applied`.
     Cached {
         page: PageId,
         applied: Lsn,
         image: Page,
     },
-    /// A record does not fit a page in a replica's cache.
+    /// A record could not be applied to a page in a replica's cache.
     Unfit {
         page: PageId,
         error: ApplyError,
     },
-    /// The process ends.
+    /// The process is exiting.
     Ended {
         why: String,
     },

@@ -1,6 +1,6 @@
-//! The writer of a volume that follows another one: pages out of that one's archive, then log from its writer or else from the archive, until
-//! it is promoted. Log is read and ordered by the driver's crate, and appended by the engine's own file. The order of the steps is that of
-//! `engine/src/region/life.rs`, which needs sockets.
+//! The simulated writer of a follower volume. It copies pages from the source's archive, then log from the source's writer or
+//! archive, until it is promoted. It uses the driver's code to read and order log, and the engine's `append.rs` to append it. The
+//! steps mirror `engine/src/region/life.rs`, which cannot be used here because it needs sockets.
 
 #[path = "../../../engine/src/region/append.rs"]
 mod append;
@@ -28,15 +28,15 @@ use crate::meta::MetaRequest;
 use crate::profile::Profile;
 use append::Append;
 
-/// Before something is tried again.
+/// The pause before a retry.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// What the other volume's writer says.
+/// The channel of messages from the source volume's writer.
 type News = mpsc::UnboundedReceiver<ToReplica>;
 
-/// Why a volume takes no more log.
+/// The reason why a follower stops copying log.
 enum Stop {
-    /// It is to be opened again, with room for records up to there.
+    /// The volume must be reopened, with room for records up to this LSN.
     Reach(Lsn),
     Volume(VolumeError),
 }
@@ -47,20 +47,20 @@ impl From<VolumeError> for Stop {
     }
 }
 
-/// What the task has to tell.
+/// Results from the follower's task that have not been reported to the world yet.
 #[derive(Default)]
 struct Told {
     logged: Vec<Vec<(PageId, Lsn)>>,
     stop: Option<Stop>,
 }
 
-/// See the module.
+/// The replication state of a follower volume's writer.
 pub(super) struct Follower {
     volume: Arc<Volume>,
     told: Rc<RefCell<Told>>,
-    /// The volume that it follows.
+    /// The volume being followed.
     source: VolumeId,
-    /// It wants a connection to that one's writer.
+    /// Whether the follower wants a connection to the source's writer.
     listens: Rc<Cell<bool>>,
     heard: mpsc::UnboundedSender<ToReplica>,
     /// Consistency points that are not durable yet.
@@ -105,18 +105,18 @@ impl Follower {
         self.source
     }
 
-    /// Its last record, while it wants a connection.
+    /// Returns the follower's last LSN while it wants a connection.
     pub(super) fn has(&self) -> Option<Lsn> {
         self.listens.get().then(|| self.volume.last())
     }
 
-    /// The other volume's writer says something.
+    /// Passes a message from the source's writer to the follower's task.
     pub(super) fn hear(&self, news: ToReplica) {
         // The task may have ended.
         let _ = self.heard.send(news);
     }
 
-    /// Tells what was logged and what is durable; says why the process ends, if it does.
+    /// Reports what was logged and what is durable. Returns the reason if the process must exit.
     pub(super) fn tell(&mut self, out: &mut Vec<Out>) -> Option<String> {
         let Told { logged, stop } = self.told.take();
         for changes in logged {
@@ -143,9 +143,9 @@ struct Life {
     begins: Lsn,
     seam: Seam,
     directory: Rc<SimDirectory>,
-    /// Of the other volume, at most.
+    /// The maximum number of pages in the source volume.
     pages: usize,
-    /// Between two mini-transactions, so that faults find it at work.
+    /// The pause between two mini-transactions, so that faults can interrupt the copy.
     gap: Duration,
     listens: Rc<Cell<bool>>,
     told: Rc<RefCell<Told>>,
@@ -160,7 +160,7 @@ impl Life {
             }
             self.volume.tell_seconds(false);
             let (sender, mut pages) = mpsc::channel(self.pages);
-            // What came before the archive failed is in order all the same.
+            // If the archive fails, the pages read so far are still valid and in order.
             let _ = past::read_pages(&*self.archive, of, (self.begins, self.volume.last()), &sender).await;
             while let Ok(Ok((page, image))) = pages.try_recv() {
                 append.page(page, &image).await?;
@@ -175,7 +175,7 @@ impl Life {
             let streamed = self.stream(&mut append, news).await;
             self.listens.set(false);
             streamed?;
-            // Also gives the world time to see that the connection is closed.
+            // Reading the archive also gives the world time to notice that the connection is closed.
             while let Ok(log) = past::read_log(&*self.archive, of, self.volume.last()).await
                 && !log.is_empty()
             {
@@ -185,7 +185,7 @@ impl Life {
         }
     }
 
-    /// Takes log as it is written, until the other writer is silent, does not keep what is next, or sends what does not fit.
+    /// Streams log until the source's writer goes silent, no longer has the next record, or sends inconsistent log.
     async fn stream(&self, append: &mut Append, news: &mut News) -> Result<(), Stop> {
         let (mut order, mut mtr) = (None, Vec::new());
         while let Some(Some(message)) = timeout(&self.seam, PAUSE, news.recv()).await {
@@ -208,7 +208,7 @@ impl Life {
         Ok(())
     }
 
-    /// Whole mini-transactions, one by one.
+    /// Appends complete mini-transactions, one at a time.
     async fn append(&self, append: &mut Append, log: &[Located]) -> Result<(), Stop> {
         let is_cpl = |located: &Located| located.record().is_ok_and(|record| record.links.is_cpl);
         for mtr in log.split_inclusive(is_cpl) {
@@ -224,7 +224,7 @@ impl Life {
         self.seam.sleep(self.gap).await;
     }
 
-    /// Ends when the volume is to be promoted, and has all pages.
+    /// Resolves when promotion was requested and the volume has all its pages.
     async fn promoted(&self) {
         let name = self.volume.status().name;
         loop {
@@ -236,13 +236,13 @@ impl Life {
         }
     }
 
-    /// Puts on record where the volume's own log begins.
+    /// Records in the metadata service the LSN at which the volume's own log begins.
     async fn leave(&self) -> Stop {
         let (id, epoch, lsn) = (self.volume.status().volume, self.volume.epoch(), self.volume.last());
         if let Err(error) = self.volume.settled(lsn).await {
             return error.into();
         }
-        // One that is fenced meanwhile loses the volume, and ends by that.
+        // If this writer is fenced meanwhile, it loses the volume, which ends the loop with the process.
         while self.directory.ask(id, MetaRequest::Region(RegionChange::Leave { epoch, lsn })).await.is_err() {
             self.seam.sleep(PAUSE).await;
         }

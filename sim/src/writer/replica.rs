@@ -1,5 +1,5 @@
-//! A read replica as storage and its writer know it: the log, in order, by the cores that engines use; pages from storage by the
-//! driver's own readers; and a cache as naive as the writer's client's, kept as `engine/pages/src/buffer/replay.rs` keeps its own.
+//! A simulated read replica. It orders log with the engines' real code and reads pages with the driver's real readers. Its cache
+//! is a naive one, maintained by the same rules as `engine/pages/src/buffer/replay.rs`.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,29 +22,29 @@ use crate::profile::Profile;
 use crate::rng::Rng;
 use crate::schedule::{MS, Time};
 
-/// Pages in the cache at most.
+/// The maximum number of cached pages.
 const CACHE_PAGES: usize = 12;
-/// Pages on their way at most.
+/// The maximum number of page loads in flight.
 const LOADS_MAX: usize = 4;
 /// Mean time between two loads.
 const LOAD_GAP: Time = 4 * MS;
 
-/// What it has since it began with an empty cache.
+/// The replica's state since it last started with an empty cache.
 struct Follower {
     order: Order,
     store: Arc<ReplicaStore>,
     cache: BTreeMap<PageId, Page>,
-    /// Records of pages that are on their way.
+    /// Records buffered for pages that are being loaded.
     beside: BTreeMap<PageId, Vec<Located>>,
-    /// Everything before the point at which it began is durable: there is something to read.
+    /// Whether all log before `begins` is durable, so that pages can be read.
     is_ready: bool,
     begins: Lsn,
 }
 
-/// A page that storage was asked for on behalf of the `life`-th cache, if it came.
+/// A finished page load: the cache generation, the page, and its image if the read succeeded.
 type Loaded = (u64, PageId, Option<Page>);
 
-/// See the module.
+/// A simulated read replica.
 pub(super) struct Replica {
     seam: Seam,
     reader: PageReader,
@@ -54,7 +54,7 @@ pub(super) struct Replica {
     rng: Rng,
     epoch: VolumeEpoch,
     follower: Option<Follower>,
-    /// Counts caches.
+    /// The cache generation, raised whenever the replica starts with an empty cache.
     life: u64,
     loaded: Rc<RefCell<Vec<Loaded>>>,
 }
@@ -87,27 +87,27 @@ impl Replica {
         }
     }
 
-    /// The epoch of the writer that it follows.
+    /// Returns the epoch of the writer that this replica follows.
     pub(super) fn epoch(&self) -> VolumeEpoch {
         self.epoch
     }
 
-    /// Caches so far.
+    /// Returns how many times the replica has started with an empty cache.
     pub(super) fn caches(&self) -> u64 {
         self.life
     }
 
-    /// All log up to there has come; `None` while it has nothing.
+    /// Returns the LSN up to which all log has arrived, or `None` if the replica has no state.
     pub(super) fn newest(&self) -> Option<Lsn> {
         self.follower.as_ref().map(|follower| follower.order.newest())
     }
 
-    /// The last mini-transaction in its cached pages.
+    /// Returns the LSN of the last mini-transaction applied to the cache.
     pub(super) fn applied(&self) -> Option<Lsn> {
         self.follower.as_ref().filter(|follower| follower.is_ready).map(|follower| follower.store.applied())
     }
 
-    /// The writer says something.
+    /// Handles a message from the writer.
     pub(super) fn hear(&mut self, news: ToReplica, out: &mut Vec<Out>) {
         let heard = match news {
             ToReplica::Welcome(welcome) => {
@@ -126,7 +126,7 @@ impl Replica {
             ToReplica::Void(_) | ToReplica::Writer(_) => Ok(()),
         };
         if heard.is_err() {
-            // Only an empty cache helps.
+            // The log is inconsistent, so the replica must start over with an empty cache.
             self.forget();
         }
     }
@@ -163,7 +163,7 @@ impl Replica {
         }
     }
 
-    /// Applies what has become durable.
+    /// Applies the log that has become durable.
     fn replay(&mut self, durable: Durable, out: &mut Vec<Out>) -> Result<(), OrderError> {
         let Some(follower) = &mut self.follower else { return Ok(()) };
         let forgets = self.mutant == Some(Mutant::ReplicaLosesRecords);
@@ -196,7 +196,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Loads a page now and then.
+    /// Starts loading some random pages, and schedules the next step.
     pub(super) fn step(&mut self, out: &mut Vec<Out>) {
         out.push(Out::Timer { after: self.rng.exponential(LOAD_GAP) + 1, timer: Timer::Client });
         let Some(follower) = self.follower.as_mut().filter(|follower| follower.is_ready) else { return };
@@ -205,7 +205,7 @@ impl Replica {
         }
         let all = self.groups * self.geometry.pages_per_pg;
         let page = self.rng.below(all);
-        // With its neighbours, as an engine reads ahead.
+        // Also load the following pages, as an engine's prefetch does.
         let known = |page: &PageId| follower.cache.contains_key(page) || follower.beside.contains_key(page);
         let pages: Vec<PageId> = (page..all.min(page + 3)).map(PageId).filter(|page| !known(page)).collect();
         pages.iter().for_each(|page| drop(follower.beside.insert(*page, Vec::new())));
@@ -222,7 +222,7 @@ impl Replica {
         }));
     }
 
-    /// Takes in the pages that came.
+    /// Adds the loaded pages to the cache, after applying the records buffered for them.
     pub(super) fn tell(&mut self, out: &mut Vec<Out>) {
         for (life, page, image) in self.loaded.take() {
             let Some(follower) = self.follower.as_mut().filter(|_| life == self.life) else { continue };
@@ -245,7 +245,7 @@ impl Replica {
 }
 
 impl Follower {
-    /// Shows a cached page to the checks.
+    /// Reports a cached page to the invariant checks.
     fn show(&self, page: PageId, out: &mut Vec<Out>) {
         if let Some(image) = self.cache.get(&page) {
             out.push(Out::Cached { page, applied: self.store.applied(), image: image.clone() });
@@ -253,7 +253,7 @@ impl Follower {
     }
 }
 
-/// Applies a record unless the page has it.
+/// Applies a record unless the page already contains it.
 fn bring_up(page: &mut Page, record: &Record<'_>) -> Result<(), ApplyError> {
     match apply(record, &mut page.0) {
         Ok(()) | Err(ApplyError::AlreadyApplied { .. }) => Ok(()),

@@ -1,5 +1,5 @@
-//! Bugs of a writer that are put back from outside: into what its driver sends to storage nodes and hears from them. The
-//! driver's own code knows nothing of them.
+//! Injects writer bugs from outside, by altering the messages between the driver and the storage nodes. The driver's own code is
+//! unaware of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,47 +11,47 @@ use sextant_redo::{
 
 use crate::mutant::Mutant;
 
-/// What becomes of a request.
+/// What a mutant does with a request.
 pub(super) enum Fate {
     Send,
-    /// Another node gets it.
+    /// Sends the request to this other node.
     SendTo(usize),
-    /// The driver is answered this at once, whatever becomes of the request.
+    /// Sends the request, but gives the driver this reply immediately.
     SendAndAnswer(Reply),
-    /// The same, and it gets lost.
+    /// Drops the request and gives the driver this reply.
     Answer(Reply),
     Lose,
 }
 
-/// An answer that no node gave.
+/// A reply that no node sent.
 pub(super) struct Forged {
     pub(super) link: u64,
     pub(super) id: u64,
     pub(super) reply: Reply,
 }
 
-/// What one copy was last heard to be.
+/// The last observed state of one copy.
 #[derive(Default)]
 struct Copy {
     link: u64,
     is_tail: bool,
     scl: Lsn,
     state: Option<SegmentState>,
-    /// Requests to open or to truncate that are not answered.
+    /// Unanswered open and truncate requests.
     opening: BTreeMap<u64, Vec<TruncationRange>>,
-    /// Ranges as the driver sent them, and as the node was told.
+    /// The truncation ranges that the driver sent, and the altered ones that the node received.
     told: Option<(Vec<TruncationRange>, Vec<TruncationRange>)>,
 }
 
-/// See the module.
+/// The state of a mutant between one writer's driver and the network.
 pub(super) struct Sabotage {
     mutant: Mutant,
     copies: BTreeMap<SegmentId, BTreeMap<usize, Copy>>,
-    /// Batches that each node was sent, by their first LSN.
+    /// The batches sent to each node, by first LSN.
     sent: BTreeSet<(usize, SegmentId, Lsn)>,
-    /// Last record sent, of the volume and of each segment.
+    /// The last LSN sent for each segment, and under `None` for the whole volume.
     last: BTreeMap<Option<SegmentId>, Lsn>,
-    /// Peers that were asked for the log above an LSN.
+    /// The peer from which the log above each LSN was first requested.
     peers: BTreeMap<(SegmentId, Lsn), usize>,
     turn: usize,
 }
@@ -72,7 +72,7 @@ impl Sabotage {
         self.copies.entry(segment).or_default().entry(node).or_default()
     }
 
-    /// Changes a request on its way to `node`. `is_opening`: the volume is not open yet.
+    /// Alters a request to `node`. `is_opening` is true while the volume is being opened.
     pub(super) fn request(
         &mut self,
         (node, link, id): (usize, u64, u64),
@@ -145,7 +145,7 @@ impl Sabotage {
         }
     }
 
-    /// The copy that lies so many places behind that of `node`.
+    /// Redirects a request to the copy that is `places` positions after that of `node`.
     fn another(&self, segment: SegmentId, node: usize, places: usize) -> Fate {
         let nodes: Vec<usize> = self.copies.get(&segment).into_iter().flatten().map(|(n, _)| *n).collect();
         let at = nodes.iter().position(|known| *known == node).unwrap_or(0);
@@ -168,7 +168,7 @@ impl Sabotage {
         Fate::Send
     }
 
-    /// Takes a node's reply into account and changes it. Returns what else the driver is to hear.
+    /// Records and possibly alters a node's reply. Returns additional forged replies for the driver.
     pub(super) fn reply(&mut self, node: usize, id: u64, reply: &mut Reply) -> Vec<Forged> {
         match reply {
             Reply::Appended { segment, scl } => {
@@ -194,7 +194,7 @@ impl Sabotage {
         }
     }
 
-    /// Three copies have a record, and the driver believes that a fourth has it too. For one mutant the three are tails.
+    /// Forges a fourth acknowledgement once three copies have a record. For `TailCountsAsFull`, the three must be tail segments.
     fn forge_acknowledgement(&self, segment: SegmentId) -> Option<Forged> {
         let copies = self.copies.get(&segment)?;
         let counts = |copy: &&Copy| match self.mutant {
@@ -209,7 +209,7 @@ impl Sabotage {
         Some(Forged { link: fourth.link, id: 0, reply: Reply::Appended { segment, scl } })
     }
 
-    /// Two copies have answered an opening, and the driver believes that all the others say the same.
+    /// Once two copies have replied during an opening, forges matching replies from all the others.
     fn forge_openings(&mut self, segment: SegmentId) -> Vec<Forged> {
         let Some(copies) = self.copies.get_mut(&segment) else { return Vec::new() };
         let answered = copies.values().filter(|copy| copy.opening.is_empty() && copy.state.is_some());
@@ -229,7 +229,7 @@ impl Sabotage {
     }
 }
 
-/// Changes what a copy is told to be void.
+/// Alters the truncation ranges that a copy receives.
 fn forge_ranges(mutant: Mutant, copy: &Copy, ranges: &mut Vec<TruncationRange>) {
     match mutant {
         Mutant::NoTruncation => ranges.iter_mut().for_each(|range| range.from = range.to),
@@ -242,7 +242,7 @@ fn forge_ranges(mutant: Mutant, copy: &Copy, ranges: &mut Vec<TruncationRange>) 
     }
 }
 
-/// The same batch with another VDL, and perhaps with every record a consistency point.
+/// Re-encodes a batch with another VDL. If `all_cpls` is set, marks every record as a consistency point.
 fn encode_again(bytes: &Bytes, vdl: Lsn, all_cpls: bool) -> Bytes {
     let batch = Batch::decode(bytes).expect("the driver sends whole batches");
     let header = *batch.header();

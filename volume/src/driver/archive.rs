@@ -1,4 +1,5 @@
-//! Has storage nodes archive what they have at once, for a follower in another region that lacks log which is not kept here any more.
+//! Makes storage nodes archive their log immediately, for a follower in another region that needs log which the writer no longer
+//! retains.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -8,11 +9,11 @@ use sextant_redo::wire::Request;
 
 use super::Driver;
 
-/// Between two times.
+/// The minimum interval between two archive requests.
 const PAUSE: Duration = Duration::from_secs(1);
 
 impl Driver {
-    /// Does so whenever somebody has asked for it.
+    /// Sends an archive request to every copy whenever the feed asks for one.
     pub(crate) async fn archive_on_demand(self: Rc<Self>) {
         let Some(shared) = self.shared.get().cloned() else { return };
         loop {
@@ -27,7 +28,8 @@ impl Driver {
                 let all = core.groups.iter().flat_map(of);
                 all.filter(|(node, _)| core.nodes[*node].knows(Feature::Branches)).collect()
             };
-            // One of the copies archives; it is not known here which. Without an answer it does so within the minute.
+            // Only one copy archives, and the driver does not know which. If the request is lost, that copy archives within a
+            // minute anyway.
             copies.into_iter().for_each(|(node, request)| drop(self.start_call(node, &request)));
             self.host.sleep(PAUSE).await;
         }

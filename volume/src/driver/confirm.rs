@@ -1,9 +1,9 @@
-//! Confirms that this writer's epoch is still the newest, for reads while its lease does not run: a read quorum of one group
-//! answers under that epoch. An opening records its own epoch at a write quorum of every group before it acknowledges anything,
-//! so at least one of these copies would refuse.
+//! Confirms that this writer's epoch is still the newest, so that it can serve reads without a valid lease. A read quorum of one
+//! group must accept the epoch. A newer writer records its epoch at a write quorum of every group before it acknowledges anything,
+//! so at least one of those copies would reject the old epoch.
 //!
-//! A call that comes while a round is under way waits for the next one: only what was asked after it came says something about
-//! it. So however many statements ask, there is one round at a time.
+//! A call that arrives during a round waits for the next round, because only requests sent after the call prove anything for it.
+//! There is thus one round at a time, however many statements are waiting.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -17,19 +17,19 @@ use crate::VolumeError;
 use crate::host::timeout;
 use crate::quorum::MemberSet;
 
-/// Pause before another group is asked.
+/// The pause before trying another group.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// Calls that wait for a round.
+/// The calls that wait for the next confirmation round.
 #[derive(Default)]
 pub(crate) struct Confirmations {
     waiting: Vec<oneshot::Sender<Result<(), VolumeError>>>,
-    /// A round is under way.
+    /// Whether a round is in progress.
     is_busy: bool,
 }
 
 impl Driver {
-    /// Answers `reply` by the next round; runs rounds until no call waits.
+    /// Sends the result of the next round to `reply`, and runs rounds until no call is waiting.
     pub(crate) async fn confirm_epoch(self: Rc<Self>, reply: oneshot::Sender<Result<(), VolumeError>>) {
         {
             let mut confirmations = self.confirmations.borrow_mut();
@@ -44,13 +44,13 @@ impl Driver {
                 break;
             }
             let answer = self.ask_groups().await;
-            // An error of `send` means that the caller has given up.
+            // `send` fails only if the caller has stopped waiting.
             calls.into_iter().for_each(|call| drop(call.send(answer.clone())));
         }
         self.confirmations.borrow_mut().is_busy = false;
     }
 
-    /// Asks one group after the other until one confirms.
+    /// Tries each group in turn until one confirms the epoch.
     async fn ask_groups(&self) -> Result<(), VolumeError> {
         let started = self.host.now();
         let mut group = 0;
@@ -67,7 +67,7 @@ impl Driver {
         }
     }
 
-    /// Has every copy of a group say that it knows no newer epoch; done once a read quorum has.
+    /// Asks every copy of a group to confirm that it knows no newer epoch. Succeeds once a read quorum has done so.
     async fn ask_read_quorum(&self, group: usize) -> Result<(), VolumeError> {
         let (members, quorum, request, pg) = {
             let core = self.core.borrow();
@@ -88,7 +88,7 @@ impl Driver {
                 }
             }
         };
-        // Too few answers in time count as too few answers.
+        // A timeout is handled below as a missing quorum.
         let _ = timeout(&*self.host, self.setup.tuning.call_timeout, all).await;
         if quorum.met(answered) {
             return Ok(());

@@ -1,6 +1,7 @@
-//! Asking the copies of a protection group for pages: no quorum, one full segment whose SCL covers the need (P18 section 3.1). The driver
-//! asks the fastest by its usual time, now and then another one to keep the measure fresh, a second one when the first is slow, and the
-//! next one when a copy refuses or is damaged. However many pages a request is about, all that is decided once.
+//! Chooses the copy of a protection group from which to read pages. A read needs no quorum, only one full segment with a high
+//! enough SCL (P18 section 3.1). The driver normally uses the copy with the lowest latency, and occasionally another to refresh
+//! its measurement. It sends a second (hedged) request when the first is slow, and tries the next copy after an error or
+//! corruption. These decisions are made once per request, however many pages it has.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -17,19 +18,19 @@ use super::state::Member;
 use crate::host::{Moment, timeout};
 use crate::metrics::METRICS;
 
-/// One read in so many goes to another segment than the fastest.
+/// One in this many reads goes to a segment other than the fastest.
 const REFRESH: u64 = 64;
-/// A read is slow when it takes so many times the node's usual time ...
+/// A read counts as slow after this multiple of the node's usual latency.
 const SLOW: u32 = 3;
-/// ... but at least this long.
+/// The minimum time before a read counts as slow.
 const SLOW_MIN: Duration = Duration::from_millis(2);
-/// ... or so many times that once too many second requests were sent lately: when everything is slow, more requests
+/// The factor that extends the slow-read threshold once the hedge budget is spent. When everything is slow, more requests only
 /// make it slower.
 const SPENT: u32 = 10;
-/// An answer that takes this long will not come: all copies are asked again.
+/// The time after which outstanding requests are abandoned and all copies are tried again.
 const ROUND: Duration = Duration::from_secs(1);
 
-/// How many second requests may be sent: one for ten reads, and a few at once when a node stops answering.
+/// The budget for hedged requests: one per ten reads, with a burst allowance for when a node stops responding.
 pub(crate) struct HedgeBudget(u32);
 
 impl HedgeBudget {
@@ -55,42 +56,42 @@ impl HedgeBudget {
 
 pub(super) type Flying = (usize, oneshot::Receiver<Reply>);
 
-/// An earlier point than the VDL at which a page is read.
+/// The LSN at which a page is read, for reads below the VDL.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ReadPoint {
     pub(crate) lsn: Lsn,
-    /// The last record of the page's group at or below it.
+    /// The last record of the page's group at or below `lsn`.
     pub(crate) required_scl: Lsn,
 }
 
-/// Whom to ask, and as of when.
+/// The candidate copies and the read point for one read.
 pub(super) struct Copies {
     pub(super) segment: SegmentId,
     pub(super) epochs: Epochs,
     pub(super) at: ReadPoint,
-    /// The best first.
+    /// The nodes to try, best first.
     nodes: Vec<usize>,
 }
 
 /// A request for pages.
 pub(super) struct Question {
     pub(super) request: Request,
-    /// The statement that needs them, if one does.
+    /// The statement that needs the pages, if any.
     pub(super) statement: Option<StatementId>,
 }
 
-/// Who answered what, and how long after the first copy was asked.
+/// A node's reply, and the time since the first copy was asked.
 pub(super) struct Answer {
     pub(super) node: usize,
     pub(super) reply: Result<Reply, CallError>,
     pub(super) time: Duration,
 }
 
-/// Why no copy has answered so far.
+/// The reason why a read has not succeeded so far.
 pub(super) struct Failure {
-    /// The last copy's answer.
+    /// The error from the last copy that was tried.
     pub(super) last: String,
-    /// Storage keeps no versions below this LSN any more.
+    /// The LSN below which storage no longer retains page versions, if a copy reported one.
     pub(super) collected: Option<Lsn>,
 }
 
@@ -99,7 +100,7 @@ impl Failure {
         Failure { last: "no segment with the log that is needed is connected".to_owned(), collected: None }
     }
 
-    /// Takes a refusal into account.
+    /// Records a copy's error.
     pub(super) fn refused(&mut self, error: &SegmentError) {
         if let SegmentError::ReadPointTooOld { pgmrpl } = error {
             self.collected = Some(*pgmrpl);
@@ -108,7 +109,7 @@ impl Failure {
 }
 
 impl Driver {
-    /// Which copies of a group can answer for so many pages at once, by a request that `needs` a feature or not.
+    /// Returns the copies of a group that can serve a read of `pages` pages and that support the feature in `needs`, if any.
     pub(super) fn copies_for(
         &self,
         group: usize,
@@ -131,18 +132,18 @@ impl Driver {
             Some(ReadPoint { lsn: tracker.vdl(), required_scl: tracker.required_scl(group) })
         };
         let at = at.or_else(newest)?;
-        // Who only reads hears nothing of their log: the segments say themselves whether they have it.
+        // A read-only instance does not track SCLs, so each segment checks for itself that it has the log.
         let has_log = |m: &&Member| tracker.is_none() || (m.live && m.scl >= at.required_scl);
         let understands = |m: &&Member| needs.is_none_or(|feature| core.nodes[m.node].knows(feature));
         let able = of.members.iter().filter(|m| m.kind.is_full() && core.nodes[m.node].is_ready());
         let mut nodes: Vec<usize> = able.filter(has_log).filter(understands).map(|m| m.node).collect();
-        // Those never measured come first: they get their measure that way.
+        // Nodes without a latency measurement sort first, so that they get one.
         nodes.sort_by_key(|n| core.nodes[*n].usual_latency(pages));
         if refresh && nodes.len() > 1 {
             let other = 1 + turn % (nodes.len() - 1);
             nodes.swap(0, other);
         } else if needs == Some(Feature::Excerpts) {
-            // That is work for a processor: all that are not slow take turns.
+            // Filtering pages costs CPU time on the node, so rotate among all nodes that are not slow.
             let usual = |n: &usize| core.nodes[*n].usual_latency(pages).unwrap_or_default();
             let quick = nodes.iter().take_while(|n| usual(n) <= usual(&nodes[0]) * SLOW).count();
             nodes[..quick].rotate_left(core.reads as usize % quick.max(1));
@@ -151,7 +152,7 @@ impl Driver {
         Some(Copies { segment: of.segment, epochs, at, nodes })
     }
 
-    /// Asks the copies, one after the other as each fails or is slow, until `accept` takes an answer.
+    /// Tries the copies in order, moving on when one fails or is slow, until `accept` accepts a response.
     pub(super) async fn ask_copies<T>(
         &self,
         copies: Copies,
@@ -196,7 +197,7 @@ impl Driver {
         }
     }
 
-    /// Sends the request; says how long to wait before another copy is asked too.
+    /// Sends the request and returns how long to wait before also trying another copy.
     fn send_read(
         &self,
         node: usize,
@@ -211,7 +212,7 @@ impl Driver {
                 let pages = pages_read(&question.request);
                 let usual = core.nodes[node].usual_latency(pages);
                 let slow = usual.map_or(SLOW_MIN, |usual| (usual * SLOW).max(SLOW_MIN));
-                // Excerpts are asked for long before they are needed, many at once, and wait for each other at the node.
+                // Filtered pages are prefetched long before they are needed and queue up at the node, so allow them more time.
                 let is_early = matches!(question.request, Request::ReadPages { selection: Some(_), .. });
                 Some(if is_early || core.hedges.spent() { slow * SPENT } else { slow })
             }
@@ -222,7 +223,7 @@ impl Driver {
         }
     }
 
-    /// The ones asked so far are slow: the next read goes elsewhere, even if they never answer.
+    /// Records the outstanding requests as slow, so that the next read goes elsewhere even if they never complete.
     fn record_slow(&self, slow: &[Flying], time: Duration, question: &Question) {
         let mut core = self.core.borrow_mut();
         let pages = pages_read(&question.request);
@@ -234,7 +235,7 @@ impl Driver {
     }
 }
 
-/// How many pages a request reads; none if it is about something else.
+/// Returns the number of pages that a request reads, or zero for other requests.
 pub(super) fn pages_read(request: &Request) -> usize {
     match request {
         Request::ReadPage { .. } => 1,
@@ -243,7 +244,7 @@ pub(super) fn pages_read(request: &Request) -> usize {
     }
 }
 
-/// The first reply of those on their way; it is taken out of the list.
+/// Waits for the first reply among the in-flight requests and removes that request from the list.
 pub(super) async fn next_reply(flying: &mut Vec<Flying>) -> (usize, Result<Reply, CallError>) {
     poll_fn(|cx| {
         for at in 0..flying.len() {

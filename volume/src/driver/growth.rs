@@ -12,11 +12,11 @@ use crate::directory::from_meta;
 use crate::host::{Moment, timeout};
 use crate::recovery::Place;
 
-/// Pause before the metadata service is asked again.
+/// The pause before retrying a metadata request.
 const PAUSE: Duration = Duration::from_millis(200);
 
 impl Driver {
-    /// Adds protection groups until `pg` is one of them.
+    /// Adds protection groups until `pg` exists.
     pub(crate) async fn grow(self: Rc<Self>, pg: PgId) -> Result<(), VolumeError> {
         let Some(shared) = self.shared.get().cloned() else { return Err(VolumeError::Closed) };
         let _one_at_a_time = self.growing.lock().await;
@@ -29,7 +29,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Has the group placed, creates its segments, and waits until it can be written.
+    /// Places a new group, creates its segments, and waits until it is writable.
     async fn add_group(self: &Rc<Self>, index: usize) -> Result<(), VolumeError> {
         let started = self.host.now();
         let deadline = started + self.setup.tuning.grow_deadline;
@@ -48,11 +48,11 @@ impl Driver {
         self.until_writable(index, deadline).await?;
         let ms = (self.host.now() - started).as_millis() as u64;
         let statement = statement::current().map(tracing::field::display);
-        tracing::info!(statement, pg = index, ms, "the volume has another protection group");
+        tracing::info!(statement, pg = index, ms, "added a protection group to the volume");
         Ok(())
     }
 
-    /// Has the metadata service choose six nodes for the group.
+    /// Asks the metadata service to choose six nodes for the group.
     async fn place_group(&self, index: usize, deadline: Moment) -> Result<(), VolumeError> {
         let (pg, volume, epoch) = (PgId(index as u32), self.setup.volume, self.epoch.get());
         let placed = loop {

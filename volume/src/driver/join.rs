@@ -1,6 +1,5 @@
-//! Brings a segment to where new batches can be sent to it: creates it if it never existed, opens it under the volume
-//! epoch, tells it the truncation ranges, and copies log from a peer where the kept log does not reach back. Every step may
-//! be repeated.
+//! Prepares a segment to receive new batches. It creates the segment if it never existed, opens it under the volume epoch, sends
+//! it the truncation ranges, and copies from a peer any log that the writer no longer retains. Every step is idempotent.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -15,11 +14,11 @@ use super::state::Core;
 use crate::directory::from_meta;
 use crate::recovery::Place;
 
-/// First and longest pause before a segment is tried again.
+/// The initial and maximum pause before retrying a segment.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
 impl Driver {
-    /// Starts to bring a segment up to date, unless that is under way.
+    /// Starts bringing a segment up to date, unless that is already in progress.
     pub(crate) fn spawn_join(self: &Rc<Self>, at: Place) {
         let mut core = self.core.borrow_mut();
         let member = core.member(at);
@@ -45,7 +44,7 @@ impl Driver {
             match self.try_join(at, failures).await {
                 Ok(()) => break,
                 Err(error) => {
-                    tracing::warn!(group = at.group, member = at.member, %error, "a segment cannot join yet")
+                    tracing::warn!(group = at.group, member = at.member, %error, "cannot bring a segment up to date; retrying")
                 }
             }
             self.host.sleep(pause).await;
@@ -90,8 +89,8 @@ impl Driver {
         Ok(())
     }
 
-    /// Sends a segment that refused a batch one more, and waits for the answer: an overloaded or full node is not sent all that it
-    /// missed each time it is tried again. Returns its SCL.
+    /// Probes a segment that rejected a batch by sending it a single batch, so that an overloaded or full node does not get its
+    /// whole backlog on every retry. Returns the segment's SCL.
     async fn try_one(&self, at: Place, scl: Lsn) -> Result<Lsn, CallError> {
         let batch = {
             let core = self.core.borrow();
@@ -103,14 +102,14 @@ impl Driver {
                 Reply::Appended { scl, .. } => scl,
                 other => return Err(unexpected(&other)),
             },
-            // Log from a peer is sent a piece at a time.
+            // No probe is needed for log from a peer, which is sent in small pieces anyway.
             None => scl,
         };
         self.core.borrow_mut().member(at).refused = false;
         Ok(scl)
     }
 
-    /// Creates the segment if it never existed, and records both epochs there.
+    /// Creates the segment if it never existed, and records the volume and membership epochs on it.
     pub(crate) async fn open_segment(&self, at: Place) -> Result<SegmentState, CallError> {
         let (node, created, kind, segment, epochs) = {
             let mut core = self.core.borrow_mut();
@@ -132,7 +131,7 @@ impl Driver {
         Ok(state)
     }
 
-    /// Puts on record that the segment exists: from then on it must never come back empty.
+    /// Records in the metadata service that the segment exists. From then on it must never be recreated empty.
     async fn mark_created(&self, at: Place, membership: MembershipEpoch) -> Result<(), CallError> {
         let (node, pg) = {
             let core = self.core.borrow();
@@ -152,7 +151,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Gives the segment the list of truncation ranges.
+    /// Sends the list of truncation ranges to the segment.
     pub(crate) async fn truncate_segment(
         &self,
         at: Place,
@@ -174,7 +173,7 @@ impl Driver {
         Ok(state)
     }
 
-    /// One step of filling what the kept log does not reach; returns the segment's new SCL.
+    /// Copies from a peer one piece of the log that the writer no longer retains. Returns the segment's new SCL.
     async fn catch_up(&self, at: Place, scl: Lsn, failures: usize) -> Result<Lsn, CallError> {
         let (from, up_to) = {
             let core = self.core.borrow();
@@ -194,7 +193,7 @@ impl Driver {
         Ok(reached)
     }
 
-    /// Copies all log in `(after, up_to]` from one segment to another; returns the latter's SCL.
+    /// Copies all log in `(after, up_to]` from one segment to another, and returns the target's SCL.
     pub(crate) async fn copy_log(
         &self,
         from: Place,
@@ -233,7 +232,7 @@ impl Driver {
             }
             Err(error) => return Err(error),
         };
-        // All are sent before the first is waited for, so that the node makes them durable in few writes.
+        // Send all batches before waiting for the first, so that the node can persist them in few writes.
         let mut replies = Vec::new();
         while !batches.is_empty() {
             replies.push(self.start_append(to, next_batch(&mut batches)?)?);
@@ -249,8 +248,8 @@ impl Driver {
     }
 }
 
-/// The peer to copy from and where it stands: the most complete one above `scl`, and after each failure the next one.
-/// The most complete one may be damaged, and asking it for ever would leave the segment behind for ever.
+/// Chooses the peer to copy from and returns its SCL. It picks the most complete peer above `scl`, and the next one after each
+/// failure, because retrying a damaged peer would never let the segment catch up.
 fn choose_peer(peers: impl Iterator<Item = (usize, Lsn)>, scl: Lsn, failures: usize) -> Option<(usize, Lsn)> {
     let mut able: Vec<(usize, Lsn)> = peers.filter(|(_, theirs)| *theirs > scl).collect();
     able.sort_by_key(|(_, theirs)| std::cmp::Reverse(*theirs));
@@ -260,7 +259,7 @@ fn choose_peer(peers: impl Iterator<Item = (usize, Lsn)>, scl: Lsn, failures: us
 fn next_batch(batches: &mut Bytes) -> Result<Bytes, CallError> {
     let header = BatchHeader::decode(batches).map_err(|e| CallError::Unexpected(e.to_string()))?;
     if batches.len() < header.total_len() {
-        return Err(CallError::Unexpected("a batch in the log is cut short".to_owned()));
+        return Err(CallError::Unexpected("a batch in the log is truncated".to_owned()));
     }
     Ok(batches.split_to(header.total_len()))
 }
@@ -273,7 +272,7 @@ pub(crate) fn state_of(reply: Reply) -> Result<SegmentState, CallError> {
 }
 
 fn unexpected(reply: &Reply) -> CallError {
-    CallError::Unexpected(format!("an answer to another question, kind {}", reply.kind()))
+    CallError::Unexpected(format!("unexpected reply of kind {}", reply.kind()))
 }
 
 #[cfg(test)]

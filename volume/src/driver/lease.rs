@@ -1,4 +1,4 @@
-//! Has the writer's lease renewed ([`crate::renewer`]) for as long as the driver runs.
+//! Keeps the writer's lease renewed ([`crate::renewer`]) for as long as the driver runs.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -8,11 +8,11 @@ use super::Driver;
 use crate::host::Moment;
 use crate::renewer::{Pulse, Renewer};
 
-/// Between two signs of life for the renewer.
+/// The interval between the driver's heartbeats to the renewer.
 const PULSE: Duration = Duration::from_secs(1);
 
 impl Driver {
-    /// Keeps the lease, which was asked for at `asked`, until the volume is lost or closed.
+    /// Renews the lease, which was requested at time `asked`, until the volume is lost or closed.
     pub(crate) async fn keep_lease(self: Rc<Self>, asked: Moment, length: Duration) {
         let renewer = Renewer {
             volume: self.setup.volume,
@@ -35,7 +35,7 @@ impl Driver {
         }
     }
 
-    /// Tells the renewer the epoch, and whether the driver is about to ask for the next one.
+    /// Notifies the renewer of the current epoch, and of whether the driver is about to request the next one.
     pub(crate) fn tell_renewer(&self, reopens: bool) {
         self.pulse.send_replace(Pulse { epoch: self.epoch.get(), reopens, at: self.host.now() });
     }

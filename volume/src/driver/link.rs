@@ -1,5 +1,5 @@
-//! One connection a node: made, introduced, read from, written to when it takes more, and made again when it breaks.
-//! Requests of all kinds share it, told apart by their ids.
+//! Maintains one connection per storage node: connects, performs the handshake, reads, writes when the socket has room, and
+//! reconnects after a failure. All requests share the connection and are distinguished by ID.
 
 use std::future::poll_fn;
 use std::io::ErrorKind;
@@ -21,17 +21,17 @@ use crate::VolumeError;
 use crate::host::{Connection, timeout};
 use crate::recovery::Place;
 
-/// First and longest pause before a connection is tried again.
+/// The initial and maximum pause before reconnecting.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
-/// A connection that brought so many replies before it broke was a good one: the next is tried soon.
+/// A connection that delivered this many replies before it broke resets the reconnect backoff.
 const USEFUL_FRAMES: u64 = 8;
-/// Pause before a segment that refused a batch joins again.
+/// The pause before a segment that rejected a batch rejoins.
 const REFUSED_PAUSE: Duration = Duration::from_millis(200);
-/// While more requests than this wait for a node, further ones are written together.
+/// When a node has more outstanding requests than this, further requests are coalesced into one write.
 const CALLS_FEW: usize = 16;
 const READ_BYTES: usize = 64 * 1024;
 
-/// Why a request to a node got no useful answer.
+/// The reason why a request to a node failed.
 #[derive(Debug, Clone, thiserror::Error)]
 pub(crate) enum CallError {
     #[error("no connection")]
@@ -40,7 +40,7 @@ pub(crate) enum CallError {
     TimedOut,
     #[error("{0}")]
     Refused(SegmentError),
-    /// What the segment lacks is no longer in any peer's log: it needs a copy of a peer's pages first.
+    /// No peer's log has the missing records any more, so the segment must first copy a peer's pages.
     #[error(
         "the peers' log starts at {log_start}, above what the segment has: it cannot be brought up to date from log alone"
     )]
@@ -50,7 +50,7 @@ pub(crate) enum CallError {
 }
 
 impl Driver {
-    /// Keeps a node connected as long as the driver runs and the node has a member.
+    /// Keeps a node connected while the driver runs and the node hosts a member.
     pub(crate) async fn run_link(self: Rc<Self>, node: usize) {
         let mut pause = PAUSE.0;
         loop {
@@ -99,8 +99,8 @@ impl Driver {
         match self.call(node, &hello).await {
             Ok(Reply::Hello { cluster, node: answered })
                 if (cluster, answered) == (self.setup.cluster, id) => {}
-            Ok(other) => return format!("the node introduced itself with {other:?}"),
-            Err(error) => return format!("the node did not introduce itself: {error}"),
+            Ok(other) => return format!("unexpected handshake reply from the node: {other:?}"),
+            Err(error) => return format!("the handshake with the node failed: {error}"),
         }
         {
             let mut core = self.core.borrow_mut();
@@ -123,7 +123,7 @@ impl Driver {
             if let Err(error) = poll_fn(|context| connection.poll_readable(context)).await {
                 return error.to_string();
             }
-            // The rest of a long frame has its room, and what has come of it is not to be moved.
+            // A long frame already has space reserved for its remainder, so avoid moving the part that has arrived.
             if buffer.capacity() - buffer.len() < READ_BYTES / 4 && buffer.len() < READ_BYTES {
                 buffer.reserve(READ_BYTES);
             }
@@ -174,7 +174,7 @@ impl Driver {
         let call = self.core.borrow_mut().take_call(self.host.now(), node, frame.request);
         match &reply {
             Reply::Appended { segment, scl } => self.core.borrow_mut().on_appended(node, *segment, *scl)?,
-            // Who only reads is told by the next writer.
+            // A read-only instance is not fenced: it learns the new epoch from the next writer.
             Reply::Error(SegmentError::Fenced { current })
                 if *current > self.epoch.get() && !self.setup.reads_only =>
             {
@@ -182,7 +182,7 @@ impl Driver {
             }
             Reply::Error(error) => {
                 if matches!(error, SegmentError::StaleMembership { .. }) {
-                    // An answer to an attempt that was given up says nothing about this one.
+                    // A reply to an abandoned opening attempt says nothing about the current one.
                     let concerns_us = call.as_ref().is_some_and(|call| !call.reply.is_closed());
                     self.outdated.set(self.outdated.get() || concerns_us);
                     self.ask_members.notify_one();
@@ -192,20 +192,20 @@ impl Driver {
             _ => {}
         }
         if let Some(call) = call {
-            // An error means that the caller has given up: a hedged read was answered by another copy.
+            // Sending fails if the caller has stopped waiting, for example because another copy answered a hedged read.
             let _ = call.reply.send(reply);
         }
         Ok(())
     }
 
-    /// A batch was not taken: the segment starts again from its true state, after a pause.
+    /// Handles a rejected batch. After a pause, the segment rejoins from its actual state.
     fn on_refused(self: &Rc<Self>, node: usize, request: u64, error: &SegmentError) {
         let Some(group) = batch_group(request) else { return };
         let mut core = self.core.borrow_mut();
         let Some(member) = core.groups.get(group).and_then(|group| group.member_on(node)) else { return };
         let at = Place { group, member };
         if std::mem::take(&mut core.member(at).live) {
-            tracing::warn!(node = %core.nodes[node].id, group, %error, "a batch was refused; the segment joins again");
+            tracing::warn!(node = %core.nodes[node].id, group, %error, "a segment rejected a batch; resynchronizing it");
             core.nodes[node].last_error = Some(error.to_string());
             core.set_away(at);
             core.member(at).refused = true;
@@ -217,14 +217,14 @@ impl Driver {
         }
     }
 
-    /// Returns how many replies the connection brought.
+    /// Handles a lost connection and returns how many replies it had delivered.
     fn link_down(&self, node: usize, why: String) -> u64 {
         let mut core = self.core.borrow_mut();
         let state = &mut core.nodes[node];
         let (was_ready, frames) = state.link.take().map_or((false, 0), |l| (l.ready, l.frames_received));
         state.dirty.clear();
         if was_ready && self.lost.reason().is_none() {
-            tracing::warn!(node = %state.id, addr = %state.addr, why, "a storage node is away");
+            tracing::warn!(node = %state.id, addr = %state.addr, why, "lost the connection to a storage node");
         }
         state.last_error = Some(why);
         for at in core.places_on(node) {
@@ -236,7 +236,7 @@ impl Driver {
         frames
     }
 
-    /// Sends a request and returns where its reply arrives.
+    /// Sends a request and returns the receiver for its reply.
     pub(crate) fn start_call(
         &self,
         node: usize,
@@ -245,7 +245,7 @@ impl Driver {
         self.start_call_for(None, node, request)
     }
 
-    /// The same for a statement, which the node can name in its log.
+    /// Like `start_call`, but tags the request with a statement ID for the node's log.
     pub(crate) fn start_call_for(
         &self,
         statement: Option<StatementId>,
@@ -277,7 +277,7 @@ impl Driver {
         let read = (pages > 0).then(|| (self.host.now(), pages));
         link.calls.insert(id, Call { reply, read });
         if pages > 0 || link.calls.len() > CALLS_FEW {
-            // Pages are often asked for together, as are all segments of a node, and then go in one write.
+            // Let the write task coalesce the requests: page reads, and requests to all of a node's segments, come in bursts.
             link.want_write.notify_one();
         } else {
             core.flush(node);
@@ -285,17 +285,17 @@ impl Driver {
         Ok(wait)
     }
 
-    /// Sends a request and waits for the reply; error replies are errors.
+    /// Sends a request and waits for the reply. An error reply is returned as `Err`.
     pub(crate) async fn call(&self, node: usize, request: &Request) -> Result<Reply, CallError> {
         self.await_reply(self.start_call(node, request)?).await
     }
 
-    /// Appends a batch outside of the stream of new ones.
+    /// Appends a batch outside the regular stream of new batches, and waits for the reply.
     pub(crate) async fn call_append(&self, at: Place, batch: Bytes) -> Result<Reply, CallError> {
         self.await_reply(self.start_append(at, batch)?).await
     }
 
-    /// Sends such a batch and returns where its reply arrives.
+    /// Sends a batch outside the regular stream, and returns the receiver for its reply.
     pub(crate) fn start_append(
         &self,
         at: Place,
@@ -309,7 +309,7 @@ impl Driver {
         self.send_frame(node, Request::APPEND, &prefix, batch, 0, None)
     }
 
-    /// Waits for the reply to a request that was sent; error replies are errors.
+    /// Waits for the reply to a request. An error reply is returned as `Err`.
     pub(crate) async fn await_reply(&self, reply: oneshot::Receiver<Reply>) -> Result<Reply, CallError> {
         match timeout(&*self.host, self.setup.tuning.call_timeout, reply).await {
             Some(Ok(Reply::Error(error))) => Err(CallError::Refused(error)),
@@ -319,7 +319,7 @@ impl Driver {
         }
     }
 
-    /// Resolves when there is a connection to the node.
+    /// Resolves when the node is connected.
     pub(crate) async fn connected(&self, node: usize) {
         loop {
             let changed = self.changed.notified();

@@ -1,7 +1,7 @@
-//! Looks every so often for what stands still: segments with a hole, connections on which answers are due but nothing comes,
-//! segments that have not heard how far the volume is durable. Publishes the state for /health.
+//! Periodically checks for stalls: segments with a gap in their log, connections that owe replies but are silent, and segments
+//! that have not received the current VDL. Also publishes the state for `/health`.
 //!
-//! Only active groups are looked at. A group is at rest, and costs nothing, while all its members are live and have been told everything.
+//! Only active groups are checked. A group is inactive, and costs nothing, while all its members are live and up to date.
 
 use std::rc::Rc;
 use std::sync::atomic::Ordering::SeqCst;
@@ -19,11 +19,12 @@ use crate::recovery::Place;
 use crate::status::{GroupStatus, MemberStatus, NodeStatus};
 use crate::tracker::Tracker;
 
-/// Messages in one tick about groups that this writer has not written. After an opening there is one for every segment.
+/// The maximum number of VDL updates per tick for groups that this writer has not written. After an opening, every segment needs
+/// one.
 const UNWRITTEN_TOLD_MAX: usize = 1536;
 
 impl Driver {
-    /// One look. `check_stalls` once a second.
+    /// Runs the periodic checks once. `check_stalls` is true once a second.
     pub(crate) fn tick(self: &Rc<Self>, check_stalls: bool) {
         let mut core = self.core.borrow_mut();
         let lagging = core.fill_holes();
@@ -37,7 +38,7 @@ impl Driver {
         lagging.into_iter().for_each(|at| self.spawn_join(at));
         let mut core = self.core.borrow_mut();
         let Some(shared) = self.shared.get() else { return };
-        // The log of a copy has the LSNs of another one.
+        // A follower's log has the source volume's LSNs, so `next_lsn` does not apply.
         let end = if shared.feed.is_relayed() { shared.log.last() } else { shared.log.next_lsn() };
         METRICS.vdl_distance.set(end.since(shared.commits.vdl()) as i64);
         core.active.sort_unstable();
@@ -47,7 +48,7 @@ impl Driver {
         drop(core);
         shared.second.store(second, SeqCst);
         if groups.iter().all(|group| group.writable) {
-            // The next look may come late.
+            // Allow for the next tick being late.
             shared.feed.found_writable(self.host.now(), 3 * TICK);
         }
         for line in self.outages.borrow_mut().note(&mut groups, &nodes, self.host.now()) {
@@ -62,7 +63,7 @@ impl Driver {
         }
         let mut published = shared.members.lock();
         published.1 = nodes;
-        // They are in order, and a new group is active.
+        // The groups are sorted and a new group is always active, so pushing keeps the indices right.
         for group in groups {
             let (index, counts) = (group.pg.0 as usize, gauges_of(&group));
             if published.0.get(index).is_none_or(|known| gauges_of(known) != counts) {
@@ -77,7 +78,7 @@ impl Driver {
         }
     }
 
-    /// Shows on /metrics what must wake somebody when it lasts.
+    /// Updates the metrics that alerts depend on.
     fn show(&self) {
         METRICS.epoch.set(self.epoch.get().0 as i64);
         METRICS.lease_age.set(self.lease.age().as_secs_f64());
@@ -88,13 +89,13 @@ impl Driver {
     }
 }
 
-/// How many copies of a group are live, and whether it can be written.
+/// Returns the number of a group's live copies and whether the group is writable.
 fn gauges_of(group: &GroupStatus) -> (usize, bool) {
     (group.members.iter().filter(|member| member.live).count(), group.writable)
 }
 
 impl Group {
-    /// True when nothing is to be done for the group until something changes.
+    /// Whether the group needs no periodic work until something changes.
     fn is_at_rest(&self) -> bool {
         let rests = |member: usize| {
             let member = &self.members[member];
@@ -119,14 +120,14 @@ impl Core {
         });
     }
 
-    /// True unless a storage node is connected whose build passes over the second of a batch. One that is away does not end the
-    /// history's times.
+    /// Whether every connected storage node supports batch timestamps. A disconnected node is ignored, so that it does not
+    /// interrupt the archive's timestamps.
     fn know_seconds(&self) -> bool {
         self.nodes.iter().all(|node| !node.is_ready() || node.knows(Feature::Seconds))
     }
 
-    /// A segment that answers but whose SCL stands still below what it was sent has a hole: it is sent again what follows its
-    /// SCL. Returns the segments that lack more than is kept.
+    /// Resends log to segments with a gap, which respond but whose SCL stays below what they were sent. Returns the segments that
+    /// need log which is no longer retained.
     fn fill_holes(&mut self) -> Vec<Place> {
         let mut lagging = Vec::new();
         for group in self.active.clone() {
@@ -139,7 +140,7 @@ impl Core {
                 if !member.live || member.sent_to <= scl || scl > scl_then || acks == acks_then {
                     continue;
                 }
-                tracing::debug!(node = %self.nodes[node].id, group = at.group, %scl, "a segment has a hole; sending again");
+                tracing::debug!(node = %self.nodes[node].id, group = at.group, %scl, "a segment has a gap in its log; resending");
                 if !self.go_live(at, scl) {
                     self.set_away(at);
                     lagging.push(at);
@@ -150,8 +151,9 @@ impl Core {
         lagging
     }
 
-    /// Tells VDL and PGMRPL to segments that do not know that their log is durable and old. Batches tell them too, but the
-    /// next one may never come, or wait at a storage node for the pages that it makes because of this.
+    /// Sends the VDL and PGMRPL to segments that do not know that their log is durable and below the minimum read point. Batches
+    /// carry both values too, but the next batch may never come, or may be blocked at the node until this update lets it write
+    /// page images.
     fn send_points(&mut self, epoch: VolumeEpoch, read_floor: Lsn) {
         let Some(vdl) = self.tracker.as_ref().map(Tracker::vdl) else { return };
         let points = (vdl, read_floor.min(vdl));
@@ -166,7 +168,7 @@ impl Core {
             let is_unwritten = group.log_end() == 0;
             for member in group.membership.members() {
                 let member = &mut group.members[member];
-                // One that is being brought up to date may not listen yet, and may wait for this.
+                // Always update a member that is catching up: it may have missed earlier updates and may be waiting for this one.
                 let knows = member.live && (member.told == points || member.told.1 >= group.last);
                 let can_wait = is_unwritten && member.live && unwritten >= UNWRITTEN_TOLD_MAX;
                 let is_due = free[member.node] && member.kind.is_full() && !knows && !can_wait;
@@ -198,7 +200,7 @@ impl Core {
             link.frames_seen = link.frames_received;
             link.idle_ticks = if silent { link.idle_ticks + 1 } else { 0 };
             if link.idle_ticks >= limit && !link.broken {
-                node.last_error = Some("the node took requests but answered nothing".to_owned());
+                node.last_error = Some("the node stopped responding to requests".to_owned());
                 link.broken = true;
                 link.want_write.notify_one();
             }

@@ -1,12 +1,14 @@
-//! Follows changes of members (P18 section 4.1). The driver asks the metadata service every so often, and at once when a
-//! segment knows a newer membership. [`crate::membership`] decides by which quorums it counts meanwhile.
+//! Follows membership changes (P18 section 4.1). The driver polls the metadata service periodically, and immediately when a
+//! segment reports a newer membership. [`crate::membership`] decides which quorums apply during a change.
 //!
-//! The newer membership epoch goes out with everything at once: a connection keeps its order, so no segment sees the
-//! older one after it. Beside that each live segment is asked to record it. A successor joins like any other segment:
-//! created, told the truncation ranges, brought up to date from a peer. Once it has everything that is durable, that is
-//! put on record and the old member leaves. When the members stand the driver confirms that it knows them: a node that left
-//! could otherwise not return before the next opening, because a driver that missed its leaving would count log that only its
-//! earlier copy held.
+//! The driver uses a newer membership epoch in all requests at once. Connections preserve order, so no segment sees the older
+//! epoch after the newer one. Each live segment is also asked to record the epoch. A replacement copy joins like any other
+//! segment: it is created, receives the truncation ranges, and catches up from a peer. Once it has all durable data, the driver
+//! records that and the old member leaves.
+//!
+//! When the membership is stable, the driver confirms to the metadata service that it knows it. Without that, a node that left
+//! could not rejoin before the next opening, because a driver that missed its departure would count log that only its earlier copy
+//! held.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -20,12 +22,12 @@ use crate::VolumeError;
 use crate::directory::from_meta;
 use crate::recovery::Place;
 
-/// How often the volume is asked for while its members stand.
+/// The metadata polling interval while the membership is stable.
 const REFRESH: Duration = Duration::from_secs(2);
-/// And while they change.
+/// The metadata polling interval during a membership change.
 const CHANGING: Duration = Duration::from_millis(250);
 
-/// What a replacement needs of the metadata service next.
+/// The next metadata request that a replacement needs.
 enum Step {
     MarkHydrated { pg: PgId, new: NodeId },
     Finish { pg: PgId, membership: MembershipEpoch, pair: (NodeId, NodeId) },
@@ -33,7 +35,7 @@ enum Step {
 }
 
 impl Driver {
-    /// Follows storage nodes that moved and members that change, and ends replacements that are through.
+    /// Tracks node address and membership changes, and completes replacements whose new copy has caught up.
     pub(crate) async fn follow_volume(self: Rc<Self>) {
         loop {
             let pause = if self.core.borrow().is_changing() { CHANGING } else { REFRESH };
@@ -48,8 +50,8 @@ impl Driver {
                 None => None,
             };
             let asked = match taken {
-                // A step that is refused once is refused for ever if an operator changed the members meanwhile: what they are
-                // now decides the next one. One that older builds do not know is tried again.
+                // If an operator changed the membership meanwhile, a rejected step would be rejected forever, so refresh the
+                // membership before choosing the next step. A step that an older version does not know is retried.
                 None
                 | Some(Err(
                     MetaError::Refused { .. }
@@ -59,15 +61,15 @@ impl Driver {
                 Some(answer) => answer,
             };
             match asked {
-                // Under the name of one that was dropped there may be another volume.
+                // This volume was dropped, and another one now has its name.
                 Ok(info) if info.id != self.setup.volume => return self.lose_dropped(),
                 Err(MetaError::UnknownVolume { .. }) => return self.lose_dropped(),
                 Ok(info) => self.adopt_volume(&info),
                 Err(error @ (MetaError::Fenced { .. } | MetaError::VolumeDropped { .. })) => {
                     return self.lose(from_meta(&error, self.epoch.get()));
                 }
-                // The service is away: it is asked again.
-                Err(error) => tracing::debug!(%error, "the members of the volume could not be followed"),
+                // The service is unavailable. The next iteration retries.
+                Err(error) => tracing::debug!(%error, "cannot refresh the volume's membership"),
             }
         }
     }
@@ -80,7 +82,7 @@ impl Driver {
         let setup = &self.setup;
         match step {
             Step::MarkHydrated { pg, new } => {
-                tracing::info!(%pg, node = %new, "a new copy has everything that is durable");
+                tracing::info!(%pg, node = %new, "a replacement copy has caught up");
                 self.directory.mark_hydrated(setup.volume, self.epoch.get(), pg, new).await
             }
             Step::Finish { pg, membership, pair } => {
@@ -104,11 +106,11 @@ impl Driver {
             shared.feed.set_members(&info.pgs);
             shared.feed.bound().set(info.region.rpo_ms);
             if info.region.follows.is_some() && !shared.feed.is_relayed() {
-                // Nobody writes it any more. Whoever opens it next takes the log of the other region.
+                // The volume has become a follower, so this writer must stop. The next opening takes the other region's log.
                 self.hand_over.wish(self.setup.instance.name.clone());
             }
         }
-        // An opening keeps the members that it was granted.
+        // An opening in progress keeps the members from its grant.
         if self.is_serving() {
             info.pgs.iter().for_each(|pg| self.adopt_members(pg));
             self.connect_members();
@@ -137,7 +139,7 @@ impl Driver {
         }
     }
 
-    /// Has a live segment record the newest members. One that cannot joins again, and does it then.
+    /// Asks a live segment to record the latest membership epoch. If that fails, the segment rejoins and records it then.
     async fn record_members(self: Rc<Self>, at: Place) {
         let node = self.core.borrow().node_of(at);
         match self.open_segment(at).await {
@@ -147,7 +149,7 @@ impl Driver {
                 if core.node_of(at) != node {
                     return;
                 }
-                tracing::warn!(group = at.group, member = at.member, %error, "a segment did not record its new members; it joins again");
+                tracing::warn!(group = at.group, member = at.member, %error, "a segment did not record the new membership; resynchronizing it");
                 core.set_away(at);
                 drop(core);
                 self.spawn_join(at);
@@ -164,7 +166,8 @@ impl Core {
         self.tracker.is_some() && self.active.iter().any(|index| changes(&self.groups[*index]))
     }
 
-    /// Reports a successor that has everything durable, then ends its replacement, then confirms the members that are left.
+    /// Returns the next step of a replacement: report that the new copy has all durable data, then finish the replacement, then
+    /// confirm the resulting membership.
     fn next_step(&self) -> Option<Step> {
         let tracker = self.tracker.as_ref()?;
         let active = || self.active.iter().map(|index| (*index, &self.groups[*index]));
@@ -191,12 +194,12 @@ impl Core {
         })
     }
 
-    /// Storage nodes whose address changed.
+    /// Updates the addresses of storage nodes that have moved.
     pub(super) fn follow_addresses(&mut self, info: &VolumeInfo) {
         self.move_nodes(&info.pgs);
     }
 
-    /// The same, as the groups tell them.
+    /// Updates node addresses from the members of `groups`.
     pub(super) fn move_nodes(&mut self, groups: &[PgInfo]) {
         for member in groups.chunk_by(|a, b| a.members == b.members).flat_map(|run| &run[0].members) {
             if let Some(node) = self.nodes.iter_mut().find(|n| n.id == member.node && n.addr != member.addr) {
@@ -206,7 +209,7 @@ impl Core {
         }
     }
 
-    /// Takes over newer members; returns the indices of all of them.
+    /// Adopts a newer membership and returns the indices of all its members.
     fn adopt_members(
         &mut self,
         index: usize,
@@ -242,9 +245,9 @@ impl Core {
         Some(self.groups[index].membership.members().collect())
     }
 
-    /// A segment on `node` has durably recorded a membership epoch.
+    /// Notes that the segment on `node` has durably recorded a membership epoch.
     pub(super) fn on_recorded(&mut self, at: Place, node: usize, epoch: MembershipEpoch) {
-        // Its index may be another member's by now.
+        // The index may belong to another member by now.
         if self.node_of(at) == node && self.groups[at.group].membership.recorded(at.member, epoch) {
             self.count_by_members(at.group);
         }

@@ -1,26 +1,26 @@
-//! The driver: one thread that owns the tracker, the connections (one a storage node), and the log that is kept for
-//! segments that lack it. Everything else talks to it by messages, or reads what it publishes in [`Shared`].
+//! The storage driver: one thread that owns the tracker, one connection per storage node, and the log retained for lagging
+//! segments. Other threads send it messages, or read what it publishes in [`Shared`].
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `state` | groups, members, nodes, connections; nothing waits |
-//! | `opening` | performs what [`crate::recovery`] asks for |
-//! | `send` | rounds of batches, vectored writes |
-//! | `slow` | names rounds that took long |
-//! | `link` | a connection: introduction, frames in, frames out, again |
-//! | `join` | brings one segment to where batches can be sent to it |
-//! | `members` | follows changes of members, and finishes them |
-//! | `copies` | which copy is asked for pages, a second one where it is slow |
-//! | `read`, `read_many` | reads of one page, of several by one request |
-//! | `replica` | the same for an engine that follows the writer |
+//! | `state` | groups, members, nodes and connections; never waits |
+//! | `opening` | performs the actions that [`crate::recovery`] requests |
+//! | `send` | rounds of batches and vectored writes |
+//! | `slow` | logs slow rounds |
+//! | `link` | one connection: handshake, frames and reconnection |
+//! | `join` | prepares a segment to receive new batches |
+//! | `members` | follows and completes membership changes |
+//! | `copies` | chooses the copy for a page read, and hedges slow reads |
+//! | `read`, `read_many` | single-page and multi-page reads |
+//! | `replica` | page reads for a read replica |
 //! | `lease` | renews the writer's lease |
 //! | `confirm` | confirms that this writer is the newest, for reads without a lease |
-//! | `archive` | has storage nodes archive what they have |
+//! | `archive` | asks storage nodes to archive their log |
 //! | `growth` | adds protection groups |
-//! | `liveness` | holes, silent nodes, segments that must hear how far the volume is durable; status |
+//! | `liveness` | log gaps, silent nodes, VDL updates and status |
 //!
-//! Nothing is held across an await: each step borrows the state, changes it, and lets go. Clock, tasks, connections and the
-//! metadata service lie behind seams ([`crate::host`], [`crate::directory`]).
+//! No borrow is held across an await: each step borrows the state, changes it and releases it. The clock, tasks, connections and
+//! metadata service are accessed through traits ([`crate::host`], [`crate::directory`]).
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -75,12 +75,12 @@ pub(crate) use read::PageRead;
 pub(crate) use read_many::{PagesCame, PagesRead};
 use state::Core;
 
-/// Between two looks at what stands still.
+/// The interval between periodic checks.
 const TICK: Duration = Duration::from_millis(200);
-/// So many ticks are a second.
+/// The number of ticks per second.
 const SECOND_TICKS: u32 = 5;
 
-/// What the driver is told at its start.
+/// The driver's startup configuration.
 pub(crate) struct Setup {
     pub(crate) cluster: ClusterId,
     pub(crate) volume: VolumeId,
@@ -88,23 +88,23 @@ pub(crate) struct Setup {
     pub(crate) geometry: Geometry,
     pub(crate) instance: Instance,
     pub(crate) lal: u64,
-    /// Records up to here are to find room.
+    /// The LSN up to which the opening must leave room for records.
     pub(crate) reach: Lsn,
     pub(crate) tuning: Tuning,
-    /// It writes nothing: another engine does.
+    /// Whether this driver only reads, while another engine writes.
     pub(crate) reads_only: bool,
-    /// Where a branch's pages are that it has not written itself.
+    /// The source of the pages that a branch has not written itself.
     pub(crate) origin: Option<Arc<Past>>,
 }
 
 impl Setup {
-    /// All log of the volume lies above.
+    /// Returns the LSN above which the volume's own log lies: the branch point, or zero.
     pub(crate) fn begins(&self) -> Lsn {
         self.origin.as_ref().map_or(Lsn::ZERO, |origin| origin.point())
     }
 }
 
-/// What the driver's thread and all others both see of an open volume.
+/// The state of an open volume that the driver's thread shares with other threads.
 pub(crate) struct Shared {
     pub(crate) log: Log,
     pub(crate) commits: CommitQueue,
@@ -116,9 +116,9 @@ pub(crate) struct Shared {
     pub(crate) rounds: Rounds,
     vcl: AtomicU64,
     read_floor: AtomicU64,
-    /// As of the last tick; 0 while batches are not to have it.
+    /// The Unix time in seconds at the last tick, or 0 while batches must not carry timestamps.
     second: AtomicU32,
-    /// See [`Volume::tell_seconds`].
+    /// Whether batch timestamps are disabled; see [`Volume::tell_seconds`].
     pub(crate) untimed: AtomicBool,
 }
 
@@ -127,7 +127,7 @@ impl Shared {
         Lsn(self.vcl.load(SeqCst))
     }
 
-    /// The second that it is (Unix time), to some tenths; 0 while seconds are not to be written down.
+    /// Returns the current Unix time in seconds, accurate to a few tenths, or 0 while timestamps are disabled.
     pub(crate) fn second(&self) -> u32 {
         if self.untimed.load(SeqCst) { 0 } else { self.second.load(SeqCst) }
     }
@@ -141,7 +141,7 @@ impl Shared {
     }
 }
 
-/// What the driver is asked.
+/// A request to the driver's thread.
 pub(crate) enum Command {
     Read {
         wanted: PageRead,
@@ -152,7 +152,7 @@ pub(crate) enum Command {
         reply: oneshot::Sender<Option<PagesCame>>,
     },
     Grow {
-        /// The statement that needs the space, if one does.
+        /// The statement that needs the space, if any.
         statement: Option<StatementId>,
         pg: PgId,
         reply: oneshot::Sender<Result<(), VolumeError>>,
@@ -161,16 +161,16 @@ pub(crate) enum Command {
     Confirm {
         reply: oneshot::Sender<Result<(), VolumeError>>,
     },
-    /// Storage has every page of the volume.
+    /// Releases the volume's origin, because storage now has every page.
     ForgetOrigin {
         reply: oneshot::Sender<Result<(), VolumeError>>,
     },
-    /// The volume is written under this epoch and kept by these: for who only reads.
+    /// Gives a read-only driver the writer's epoch and the volume's protection groups.
     Follow {
         epoch: VolumeEpoch,
         groups: Vec<PgInfo>,
     },
-    /// Stop now and give the lease back.
+    /// Stops immediately and releases the lease.
     Close {
         reply: oneshot::Sender<()>,
     },
@@ -180,32 +180,32 @@ pub(crate) struct Driver {
     pub(crate) host: Rc<dyn Host>,
     pub(crate) directory: Rc<dyn Directory>,
     pub(crate) setup: Setup,
-    /// The epoch granted last.
+    /// The most recently granted epoch.
     pub(crate) epoch: Cell<VolumeEpoch>,
     pub(crate) core: RefCell<Core>,
-    /// A connection or a member changed. Wakes the tasks that wait for one.
+    /// Notified when a connection or a member changes.
     pub(crate) changed: Notify,
     pub(crate) lost: Arc<Lost>,
     pub(crate) lease: Arc<Lease>,
     pub(crate) hand_over: Arc<HandOver>,
-    /// For the thread that renews the lease.
+    /// The heartbeat channel to the lease renewal thread.
     pulse: watch::Sender<Pulse>,
     pub(crate) confirmations: RefCell<Confirmations>,
     /// Present once the volume is open.
     pub(crate) shared: OnceCell<Arc<Shared>>,
     pub(crate) growing: tokio::sync::Mutex<()>,
-    /// The members as the metadata service told them last, for who follows this writer.
+    /// The protection groups from the latest grant, for this writer's replicas.
     pub(crate) granted: RefCell<Vec<PgInfo>>,
-    /// A segment knows newer members than this opening was granted.
+    /// Whether a segment knows a newer membership than this opening was granted.
     pub(crate) outdated: Cell<bool>,
-    /// Has the metadata service asked for the members at once.
+    /// Triggers an immediate membership refresh from the metadata service.
     pub(crate) ask_members: Notify,
-    /// Copies that take no log, and since when.
+    /// The copies that are not accepting log, and since when.
     pub(crate) outages: RefCell<Outages>,
 }
 
 impl Driver {
-    /// A driver without an epoch and without connections.
+    /// Creates a driver without an epoch or connections.
     pub(crate) fn new(host: Rc<dyn Host>, directory: Rc<dyn Directory>, setup: Setup) -> Rc<Driver> {
         let lease = Arc::new(Lease::new(host.clock()));
         Rc::new(Driver {
@@ -229,8 +229,8 @@ impl Driver {
         })
     }
 
-    /// Takes over a grant that was asked for at `asked`: the volume is opened under its epoch, with the members that it names.
-    /// Connections of an earlier attempt are kept.
+    /// Starts an opening attempt with the epoch and members of `grant`, which was requested at time `asked`. Connections from an
+    /// earlier attempt are kept.
     pub(crate) fn begin_epoch(self: &Rc<Self>, grant: &Grant, asked: Moment) {
         let lease = Duration::from_millis(grant.lease_ms);
         self.lease.renewed(asked, lease);
@@ -253,7 +253,7 @@ impl Driver {
         }
     }
 
-    /// Starts a connection to every node that has a member and none yet.
+    /// Starts a connection task for every node that hosts a member and has none yet.
     pub(crate) fn connect_members(self: &Rc<Self>) {
         let unlinked = self.core.borrow_mut().unlinked();
         for node in unlinked {
@@ -261,7 +261,7 @@ impl Driver {
         }
     }
 
-    /// Makes the tracker and the log: from here on the volume can be appended to.
+    /// Creates the tracker and the log. From here on the volume accepts appends.
     fn begin_service(self: &Rc<Self>, recovery: &Recovery, outcome: &Outcome) {
         let setup = &self.setup;
         let vdl = outcome.points.vdl;
@@ -318,7 +318,7 @@ impl Driver {
         self.shared.get().is_some()
     }
 
-    /// The handle for the engine, which asks by `commands`. Only once the volume is open.
+    /// Returns the engine's handle, which sends its requests to `commands`. The volume must be open.
     pub(crate) fn volume(&self, commands: mpsc::UnboundedSender<Command>) -> Volume {
         let shared = Arc::clone(self.shared.get().expect("the opening is through"));
         let Setup { volume, name, geometry, .. } = &self.setup;
@@ -333,7 +333,7 @@ impl Driver {
         }
     }
 
-    /// Serves until the handle is dropped or closed, or the volume is lost.
+    /// Serves requests until the handle is dropped or closed, or the volume is lost.
     pub(crate) async fn serve(self: &Rc<Self>, commands: &mut mpsc::UnboundedReceiver<Command>) {
         let Some(shared) = self.shared.get().cloned() else { return };
         let mut lost = std::pin::pin!(self.lost.wait());
@@ -341,7 +341,7 @@ impl Driver {
         let mut ticks = 0u32;
         loop {
             let due = self.core.borrow().round_due;
-            // The log comes last: it is ready whenever there is work, and the others seldom are.
+            // Poll the log last: it is ready whenever there is work and would starve the other branches.
             tokio::select! {
                 biased;
                 _ = &mut lost => return self.tick(false),
@@ -364,7 +364,7 @@ impl Driver {
     fn start(self: &Rc<Self>, command: Command) {
         let driver = Rc::clone(self);
         self.host.spawn(Box::pin(async move {
-            // An error of `send` means that the caller has given up.
+            // `send` fails only if the caller has stopped waiting.
             match command {
                 Command::Read { wanted, reply } => drop(reply.send(driver.read_page(wanted).await)),
                 Command::ReadPages { wanted, reply } => drop(reply.send(driver.read_pages(wanted).await)),
@@ -392,13 +392,13 @@ impl Driver {
         let release = self.directory.release(setup.volume, &setup.instance, self.epoch.get(), successor);
         match timeout(&*self.host, setup.tuning.call_timeout, release).await {
             Some(Ok(())) => {}
-            Some(Err(error)) => tracing::warn!(%error, "the lease was not given back; it lapses by itself"),
-            None => tracing::warn!("the lease was not given back in time; it lapses by itself"),
+            Some(Err(error)) => tracing::warn!(%error, "cannot release the lease; it will expire by itself"),
+            None => tracing::warn!("releasing the lease timed out; it will expire by itself"),
         }
         let _ = reply.send(());
     }
 
-    /// Publishes the points that acknowledgements have moved, which answers commits, and sends what has gathered.
+    /// Publishes the VCL and VDL after acknowledgements, which wakes commits, and sends any accumulated log.
     pub(crate) fn publish_points(self: &Rc<Self>) {
         let Some(shared) = self.shared.get() else { return };
         let (vcl, vdl) = {
@@ -420,18 +420,18 @@ impl Driver {
         }
         self.send_round();
         if self.core.borrow().round_due.is_some() {
-            // `serve` sleeps without that time: a round was on the way.
+            // Wake `serve`, which went to sleep without this deadline because a round was in flight.
             shared.log.wake_sender();
         }
     }
 
-    /// The volume is lost to this instance, or closed: nothing is sent any more, and all that wait are told.
+    /// Marks the volume as lost or closed. Nothing more is sent, and all waiters get the error.
     pub(crate) fn lose(&self, error: VolumeError) {
         if self.lost.reason().is_some() {
             return;
         }
         if error != VolumeError::Closed {
-            tracing::error!(%error, "the volume is lost to this instance");
+            tracing::error!(%error, "this instance has lost access to the volume and must stop");
         }
         let mut core = self.core.borrow_mut();
         core.stopped = true;
@@ -449,7 +449,7 @@ impl Driver {
         self.changed.notify_waiters();
     }
 
-    /// Resolves at that time; never without one.
+    /// Resolves at time `at`, or never if it is `None`.
     async fn reached(&self, at: Option<Moment>) {
         match at {
             Some(at) => self.host.sleep(at.saturating_sub(self.host.now())).await,
@@ -460,7 +460,7 @@ impl Driver {
 
 impl Drop for Driver {
     fn drop(&mut self) {
-        // Ended by a panic or with its host: callers must not wait for ever.
+        // After a panic or a host shutdown, callers must not wait forever.
         self.lost.set(VolumeError::Closed);
     }
 }

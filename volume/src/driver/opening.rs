@@ -1,5 +1,5 @@
-//! The shell around [`Recovery`]: performs its actions on the connections, repeats what fails, gives up at a deadline.
-//! Actions end with the attempt that started them.
+//! The I/O shell around [`Recovery`]. It performs the recovery's actions on the connections, retries failures, and gives up at a
+//! deadline. Actions are cancelled when their attempt ends.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -14,25 +14,25 @@ use crate::VolumeError;
 use crate::host::{Moment, timeout};
 use crate::recovery::{Action, Event, Place, Recovery};
 
-/// Pause after a failure.
+/// The pause after a failure.
 const PAUSE: Duration = Duration::from_millis(50);
-/// How long the only segment with some record may be away before the opening is begun again without it.
+/// How long the only segment that has some record may be unreachable before the opening restarts without it.
 const STUCK: Duration = Duration::from_secs(2);
 
-/// How long an opening waits until all copies have said which truncation ranges they need.
+/// How long an opening waits for all copies to report which truncation ranges are obsolete.
 const OBSOLETE_PATIENCE: Duration = Duration::from_millis(100);
 
-/// How an attempt to open the volume under one epoch ended.
+/// The result of an attempt to open the volume under one epoch.
 pub(crate) enum Attempt {
-    /// Everything up to the VDL is durable, and the volume can be written.
+    /// Everything up to the VDL is durable, and the volume is writable.
     Done { vdl: Lsn },
-    /// It must be begun again under another epoch.
+    /// The opening must be restarted under a new epoch.
     Again,
 }
 
 impl Driver {
-    /// Records the epoch, finds the VDL, truncates: all that comes before service (P18 section 2.4). Gives up at `deadline`,
-    /// or later if the opening still makes progress then: once it has made none for `patience`.
+    /// Recovers the volume before it serves: records the epoch, finds the VDL and truncates (P18 section 2.4). Gives up once
+    /// `deadline` has passed and there has been no progress for `patience`.
     pub(crate) async fn recover(
         self: &Rc<Self>,
         deadline: Moment,
@@ -74,7 +74,7 @@ impl Driver {
             }
             match recovery.stuck() {
                 true if *stuck_since.get_or_insert(now) + STUCK < now => {
-                    tracing::warn!("the only segment with some record is gone");
+                    tracing::warn!("the only segment that has a needed log record is unreachable; restarting recovery");
                     return Ok(Attempt::Again);
                 }
                 true => {}
@@ -100,7 +100,7 @@ impl Driver {
             biased;
             () = events.closed() => {}
             event = self.perform_action(&action, &events) => {
-                // An error means that the attempt has ended meanwhile.
+                // Sending fails if the attempt has ended meanwhile.
                 let _ = events.send(event);
             }
         }
@@ -115,7 +115,7 @@ impl Driver {
         match event {
             Ok(event) => event,
             Err(error) => {
-                tracing::warn!(group = place.group, member = place.member, %error, "a step of opening failed; again");
+                tracing::warn!(group = place.group, member = place.member, %error, "a recovery step failed; retrying");
                 self.host.sleep(PAUSE).await;
                 if let Action::Copy { from, .. } = action
                     && !matches!(error, CallError::NeedsPages { .. })
@@ -127,7 +127,7 @@ impl Driver {
         }
     }
 
-    /// A segment may be away for as long as the opening takes.
+    /// Retries opening a segment indefinitely, because it may be unreachable for the whole opening.
     async fn open_until_done(&self, place: Place) -> Result<Event, CallError> {
         loop {
             let node = self.core.borrow().node_of(place);
@@ -136,7 +136,7 @@ impl Driver {
                 Ok(state) => return Ok(Event::State(place, state)),
                 Err(CallError::Down) => {}
                 Err(error) => {
-                    tracing::warn!(group = place.group, member = place.member, %error, "a segment does not open; again");
+                    tracing::warn!(group = place.group, member = place.member, %error, "cannot open a segment; retrying");
                 }
             }
             self.host.sleep(PAUSE * 4).await;
@@ -157,8 +157,8 @@ impl Driver {
         })
     }
 
-    /// Truncation ranges that the segment says it does not need. None where there is no answer, or the node is too old to give one:
-    /// it costs nothing to keep them.
+    /// Returns the truncation ranges that the segment no longer needs. The result is empty if the node does not respond or is too
+    /// old, because keeping ranges is harmless.
     async fn obsolete_ranges(&self, place: Place) -> Vec<VolumeEpoch> {
         let (node, request, is_known) = {
             let core = self.core.borrow();
@@ -191,7 +191,7 @@ impl Driver {
                 Ok(Event::Chain { from, after, links, complete })
             }
             other => {
-                Err(CallError::Unexpected(format!("no links in a chain that goes on: kind {}", other.kind())))
+                Err(CallError::Unexpected(format!("expected more links of the record chain, but got a reply of kind {}", other.kind())))
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Reads of one page, from one copy after the other until one has given it.
+//! Single-page reads, which try one copy after another until one returns the page.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -12,16 +12,16 @@ use super::copies::{Answer, Failure, Question, ReadPoint};
 use crate::VolumeError;
 use crate::metrics::METRICS;
 
-/// When the copies that could answer have all failed: pause before they are asked again.
+/// The pause before retrying after all eligible copies have failed.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// What is asked for.
+/// A request to read one page.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PageRead {
     pub(crate) page: PageId,
-    /// The VDL where there is none.
+    /// The read point, or `None` for the current VDL.
     pub(crate) at: Option<ReadPoint>,
-    /// The statement that needs it, if one does.
+    /// The statement that needs the page, if any.
     pub(crate) statement: Option<StatementId>,
 }
 
@@ -35,7 +35,7 @@ impl Driver {
         if page.lsn() == Lsn::ZERO { origin.page(wanted.page).await } else { Ok(page) }
     }
 
-    /// Reads what this volume's own log has made of a page.
+    /// Reads a page from this volume's own segments, ignoring its origin.
     async fn read_written(&self, wanted: PageRead) -> Result<Page, VolumeError> {
         let PageRead { page, at, .. } = wanted;
         let started = self.host.now();
@@ -44,7 +44,7 @@ impl Driver {
             if let Some(image) = self.read_round(wanted, &mut failure).await {
                 return Ok(image);
             }
-            // At the VDL the next round has a newer read point.
+            // Only an explicit read point fails for good. A read at the VDL retries with a newer one.
             if let (Some(at), Some(oldest)) = (at, failure.collected) {
                 return Err(VolumeError::ReadPointGone { page, read_point: at.lsn, oldest });
             }
@@ -58,7 +58,7 @@ impl Driver {
         }
     }
 
-    /// Asks each copy that could have it once.
+    /// Tries each eligible copy once.
     async fn read_round(&self, wanted: PageRead, failure: &mut Failure) -> Option<Page> {
         let PageRead { page, at, statement } = wanted;
         let group = self.setup.geometry.pg_of(page).0 as usize;
@@ -94,7 +94,7 @@ impl Driver {
             }
             Ok(other) => {
                 count("failed");
-                return Err(format!("{id:?}: an answer to another question, kind {}", other.kind()));
+                return Err(format!("{id:?}: unexpected reply of kind {}", other.kind()));
             }
             Err(error) => {
                 count("failed");
@@ -107,7 +107,7 @@ impl Driver {
             count("damaged");
             tracing::error!(
                 statement, node = %id, %page, %error,
-                "a storage node sent a damaged page; another copy is asked"
+                "a storage node sent a damaged page; trying another copy"
             );
             return Err(format!("{id:?}: {error}"));
         }
@@ -115,7 +115,7 @@ impl Driver {
         METRICS.page_read_seconds.with_label_values(&[label.as_str()]).observe(time.as_secs_f64());
         let ms = time.as_millis() as u64;
         if time >= LONG {
-            tracing::warn!(statement, node = %id, %page, ms, "a page took long to come from storage");
+            tracing::warn!(statement, node = %id, %page, ms, "slow page read from storage");
         } else {
             tracing::debug!(statement, node = %id, %page, ms, "a page came from storage");
         }

@@ -1,5 +1,5 @@
-//! Reads of several pages of one protection group by one request. Each copy that could answer is asked at most once: what none of them gives
-//! is left to reads of one page.
+//! Reads several pages of one protection group in one request. Each eligible copy is tried at most once, and pages that none
+//! returns are left to single-page reads.
 
 use std::sync::Arc;
 
@@ -12,24 +12,25 @@ use super::Driver;
 use super::copies::{Answer, Failure, Question, ReadPoint};
 use crate::metrics::METRICS;
 
-/// What is asked for together.
+/// A request to read several pages together.
 #[derive(Debug)]
 pub(crate) struct PagesRead {
-    /// Of one protection group, at most [`Request::READ_PAGES_MAX`].
+    /// The pages, all in one protection group and at most [`Request::READ_PAGES_MAX`].
     pub(crate) pages: Vec<PageId>,
-    /// The VDL where there is none.
+    /// The read point, or `None` for the current VDL.
     pub(crate) at: Option<ReadPoint>,
-    /// The statement that needs them, if one does.
+    /// The statement that needs the pages, if any.
     pub(crate) statement: Option<StatementId>,
-    /// Excerpts are wanted of them, not images.
+    /// If set, the node returns filtered pages instead of full images.
     pub(crate) selection: Option<Arc<Selection>>,
 }
 
-/// What a copy has given.
+/// A copy's reply to a multi-page read.
 #[derive(Debug)]
 pub(crate) struct PagesCame {
     pub(crate) from: NodeId,
-    /// Images or excerpts, as were asked for, one for each page. They are not checked: that takes time, and this thread serves everybody.
+    /// One image or filtered page per requested page. They are not verified yet, because that would slow down the shared driver
+    /// thread.
     pub(crate) reply: Reply,
 }
 
@@ -53,13 +54,13 @@ impl Driver {
         let accept = |answer, _: &mut Failure| self.take_pages(answer, (count, needs), statement);
         let mut came = self.ask_copies(copies, &question, &mut failure, accept).await;
         match &mut came {
-            // A page that this volume has not written is as its origin had it.
+            // A page that this volume has not written must come from its origin, which a single-page read handles.
             Some(PagesCame { reply: Reply::PageResults(results), .. }) if self.setup.origin.is_some() => {
                 let unwritten = results.iter_mut().filter(|result| **result == PageResult::Zero);
                 unwritten.for_each(|result| *result = PageResult::Failed);
             }
             Some(_) => {}
-            None => tracing::debug!(pages = count, last = failure.last, "pages are to be read singly"),
+            None => tracing::debug!(pages = count, last = failure.last, "multi-page read failed; falling back to single-page reads"),
         }
         came
     }
@@ -85,14 +86,14 @@ impl Driver {
             Ok(reply) if answers(&reply) => reply,
             Ok(Reply::Error(error)) => return failed("refused", error.to_string()),
             Ok(other) => {
-                return failed("failed", format!("an answer to another question, kind {}", other.kind()));
+                return failed("failed", format!("unexpected reply of kind {}", other.kind()));
             }
             Err(error) => return failed("failed", error.to_string()),
         };
         METRICS.page_read_seconds.with_label_values(&[label.as_str()]).observe(time.as_secs_f64());
         let (statement, ms) = (statement.map(tracing::field::display), time.as_millis() as u64);
         if time >= LONG {
-            tracing::warn!(statement, node = %from, pages = count, ms, "pages took long to come from storage");
+            tracing::warn!(statement, node = %from, pages = count, ms, "slow multi-page read from storage");
         } else {
             tracing::debug!(statement, node = %from, pages = count, ms, "pages came from storage");
         }

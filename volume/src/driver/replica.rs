@@ -1,4 +1,4 @@
-//! Page reads for an engine that follows the writer: no lease, no log, no tracker. Members and epochs are what the writer says.
+//! Page reads for a read replica, which has no lease, log or tracker. The writer supplies the members and epochs.
 
 use std::rc::Rc;
 
@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 use super::{Command, Driver, SECOND_TICKS, TICK};
 
 impl Driver {
-    /// Reads pages until nobody can ask any more.
+    /// Serves page reads until all senders of `commands` are dropped.
     pub(crate) async fn serve_reads(self: &Rc<Self>, commands: &mut mpsc::UnboundedReceiver<Command>) {
         let mut second = self.host.sleep(TICK * SECOND_TICKS);
         loop {

@@ -1,13 +1,13 @@
-//! The way out: rounds of batches are taken from the log, sealed once, kept for segments that lack them, and written to
-//! the connections, many batches in one vectored write.
+//! The send path. Rounds of batches are taken from the log, sealed once, retained for segments that lack them, and written to the
+//! connections in vectored writes.
 //!
-//! One round is on its way at a time. What is logged meanwhile goes into the next one ([`crate::group_commit`] decides when),
-//! so one flush of each storage node covers more commits the busier the engine is. Only what is logged in that time bounds a
-//! round's size.
+//! One round is in flight at a time. Log written meanwhile goes into the next round ([`crate::group_commit`] decides when), so the
+//! busier the engine, the more commits each storage flush covers. A round's size is limited only by the amount logged in that
+//! time.
 //!
-//! There is no queue of batches per node. Each member has a place in its group's kept log and is sent what follows, so a slow or
-//! dead node falls behind and delays no other. When the kept log is over its budget, what is durable is dropped, and members
-//! that still lacked it catch up from a peer.
+//! There is no per-node queue of batches. Each member has a position in its group's retained log, so a slow or dead node falls
+//! behind without delaying the others. When the retained log exceeds its budget, durable batches are dropped, and members that
+//! still lacked them catch up from a peer.
 
 use std::io::{ErrorKind, IoSlice};
 use std::rc::Rc;
@@ -25,18 +25,18 @@ use crate::metrics::METRICS;
 use crate::recovery::Place;
 use crate::tracker::SealedBatch;
 
-/// Bytes handed to a connection ahead of what its socket has taken.
+/// The maximum number of bytes queued on a connection beyond what its socket has accepted.
 const OUT_BYTES: usize = 1024 * 1024;
-/// Parts of one vectored write.
+/// The maximum number of slices in one vectored write.
 const SLICES: usize = 64;
 
-/// The group that the request id of a batch names. It is the same for all six copies.
+/// Returns the group encoded in a batch's request ID, which is the same for all six copies.
 pub(crate) fn batch_group(request: u64) -> Option<usize> {
     (request & BATCH_ID != 0).then_some(((request & !BATCH_ID) >> 31) as usize)
 }
 
 impl Driver {
-    /// Takes a round from the log and sends it, unless one is on its way or it is to wait for more.
+    /// Takes a round from the log and sends it, unless a round is in flight or group commit decides to wait.
     pub(crate) fn send_round(self: &Rc<Self>) {
         let Some(shared) = self.shared.get() else { return };
         let mut core = self.core.borrow_mut();
@@ -109,7 +109,7 @@ impl Core {
         }
     }
 
-    /// The members have changed: from now on kept batches go out under the newer epoch.
+    /// Re-encodes the headers of retained batches with the new membership epoch.
     pub(crate) fn encode_heads_again(&mut self, index: usize, volume: VolumeEpoch) {
         let group = &mut self.groups[index];
         let mut log = std::mem::take(&mut group.log);
@@ -121,7 +121,8 @@ impl Core {
         group.log = log;
     }
 
-    /// Drops batches over the budget that are durable in their group; returns the live members that lacked them.
+    /// Drops retained batches that exceed the budget and are durable in their group. Returns the live members that still lacked
+    /// them.
     fn keep_to_budget(&mut self, budget: usize) -> Vec<Place> {
         let mut lagging = Vec::new();
         let Some(tracker) = &self.tracker else { return lagging };
@@ -146,7 +147,7 @@ impl Core {
         lagging
     }
 
-    /// Hands batches to the connection as far as its queue is short.
+    /// Queues batches on the node's connection until its queue is full.
     fn refill(&mut self, node: usize) {
         let Core { nodes, groups, .. } = self;
         let node_state = &mut nodes[node];
@@ -160,7 +161,7 @@ impl Core {
                 node_state.dirty.pop_front();
                 continue;
             };
-            // What was dropped meanwhile is on the segment: it came from a peer.
+            // The segment already has the batches that were dropped meanwhile, from a peer.
             member.next = member.next.max(base);
             if !member.live || member.next >= end {
                 member.queued = false;
@@ -181,7 +182,7 @@ impl Core {
         }
     }
 
-    /// Writes what waits for a node, as much as its connection takes.
+    /// Writes as much of a node's queued data as its connection accepts.
     pub(crate) fn flush(&mut self, node: usize) {
         loop {
             self.refill(node);
@@ -209,7 +210,7 @@ impl Core {
 }
 
 impl Group {
-    /// What goes in front of the batch with that sequence number, for every member alike.
+    /// Returns the frame header and request prefix for batch `seq`, which are the same for every member.
     fn batch_head(&self, index: usize, seq: u64, volume: VolumeEpoch, bytes: &Bytes) -> [u8; BATCH_HEAD] {
         let id = BATCH_ID | (index as u64) << 31 | (seq & 0x7fff_ffff);
         let prefix = Append::prefix(self.segment, Epochs { volume, membership: self.membership.epoch() });

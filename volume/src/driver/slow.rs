@@ -1,4 +1,4 @@
-//! Log that took long to be durable: which batches, and which storage nodes were waited for.
+//! Logs slow log writes, with the affected batches and the storage nodes that lagged.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use super::state::Core;
 use crate::rounds::Rounds;
 
 impl Core {
-    /// The round that ends with `last` is durable, after so long.
+    /// Logs that the round ending at `last` became durable after `took`, as a warning if it was slow.
     pub(super) fn tell_round(&self, last: Lsn, took: Duration, rounds: &Rounds) {
         let ms = took.as_millis() as u64;
         if took >= LONG {
@@ -19,7 +19,7 @@ impl Core {
                 ms,
                 last_from = self.name(self.acked_last),
                 not_yet_on = self.lagging(),
-                "log took long to be durable"
+                "slow log write: waiting for a write quorum took a long time"
             );
         } else {
             tracing::debug!(batches = rounds.with(last).map(display), ms, "log is durable");
@@ -30,7 +30,7 @@ impl Core {
         self.nodes.get(node).map(|node| format!("node {} at {}", node.id, node.addr))
     }
 
-    /// The nodes that lack log which was sent.
+    /// Returns the names of the nodes that have not acknowledged all sent log.
     fn lagging(&self) -> Option<String> {
         let behind = self.groups.iter().flat_map(|group| {
             let members = group.membership.members().map(|member| &group.members[member]);

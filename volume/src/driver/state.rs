@@ -1,5 +1,5 @@
-//! The driver's state: groups and their members, nodes and their connections, the log that is kept for segments that lack
-//! it. Owned by the driver's one thread; nothing here waits.
+//! The driver's state: groups and their members, nodes and their connections, and the log retained for lagging segments. The
+//! driver's thread owns it, and nothing here waits.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -24,19 +24,19 @@ use crate::quorum::MemberSet;
 use crate::recovery::Place;
 use crate::tracker::Tracker;
 
-/// Bytes in front of an appended batch: frame header and request prefix, the same for all six copies.
+/// The size of the frame header and request prefix before a batch. Both are the same for all six copies.
 pub(crate) const BATCH_HEAD: usize = frame::FRAME_HEADER + Append::PREFIX;
 
 /// A sealed batch, encoded once for all six copies.
 pub(crate) struct OutBatch {
     pub(crate) head: [u8; BATCH_HEAD],
     pub(crate) bytes: Bytes,
-    /// Segment chain link of its first record.
+    /// The LSN of the group's record that precedes this batch.
     pub(crate) prev_pg: Lsn,
     pub(crate) last: Lsn,
 }
 
-/// What waits to be written to a connection.
+/// A message queued for writing to a connection.
 pub(crate) enum Outgoing {
     Batch(Rc<OutBatch>),
     /// A whole frame in two parts; the second may be empty.
@@ -60,7 +60,7 @@ impl Outgoing {
 /// A request that waits for its reply.
 pub(crate) struct Call {
     pub(crate) reply: oneshot::Sender<Reply>,
-    /// For page reads: when it was sent, and for how many pages.
+    /// For page reads: the send time and the number of pages.
     pub(crate) read: Option<(Moment, usize)>,
 }
 
@@ -68,14 +68,14 @@ pub(crate) struct Link {
     pub(crate) stream: Rc<dyn Connection>,
     pub(crate) out: VecDeque<Outgoing>,
     pub(crate) out_bytes: usize,
-    /// Bytes of the first of `out` that are written.
+    /// The number of bytes of the first entry of `out` that are already written.
     pub(crate) written: usize,
     pub(crate) calls: BTreeMap<u64, Call>,
-    /// Wakes the task that waits until the connection takes more.
+    /// Wakes the task that waits for the connection to become writable.
     pub(crate) want_write: Rc<Notify>,
-    /// The node has said who it is.
+    /// Whether the handshake has completed.
     pub(crate) ready: bool,
-    /// What its build knows, by its last frame.
+    /// The node's feature level, from its last frame.
     pub(crate) level: Level,
     pub(crate) broken: bool,
     pub(crate) frames_received: u64,
@@ -106,22 +106,22 @@ pub(crate) struct Node {
     pub(crate) id: NodeId,
     pub(crate) az: AzId,
     pub(crate) addr: SocketAddr,
-    /// A task keeps it connected.
+    /// Whether a task maintains the connection to this node.
     pub(crate) linked: bool,
     pub(crate) link: Option<Link>,
-    /// Counts the connections.
+    /// The number of connections made to this node so far.
     pub(crate) generation: u64,
-    /// Groups whose member on this node has batches to be sent.
+    /// The groups whose member on this node has unsent batches.
     pub(crate) dirty: VecDeque<usize>,
-    /// Usual time of a read of one page.
+    /// The moving average latency of single-page reads.
     pub(crate) read_latency: Option<Duration>,
-    /// Usual time of a read of several, by the page.
+    /// The moving average latency per page of multi-page reads.
     shared_latency: Option<Duration>,
     pub(crate) last_error: Option<String>,
     pub(crate) counters: NodeCounters,
 }
 
-/// This node's counters, looked up once.
+/// A node's metric counters, cached to avoid label lookups.
 pub(crate) struct NodeCounters {
     pub(crate) sends: IntCounter,
     pub(crate) sent_bytes: IntCounter,
@@ -162,7 +162,7 @@ impl Node {
         self.link = Some(link);
     }
 
-    /// True when the node's build is known to know `feature`.
+    /// Whether the node is known to support `feature`.
     pub(crate) fn knows(&self, feature: Feature) -> bool {
         self.link.as_ref().is_some_and(|link| link.level.knows(feature))
     }
@@ -171,12 +171,12 @@ impl Node {
         self.link.as_ref().is_some_and(|l| l.ready && !l.broken)
     }
 
-    /// How long a read of so many pages usually takes, if there has been one.
+    /// Returns the expected latency of a read of `pages` pages, if one has been measured.
     pub(crate) fn usual_latency(&self, pages: usize) -> Option<Duration> {
         if pages > 1 { self.shared_latency.map(|usual| usual * pages as u32) } else { self.read_latency }
     }
 
-    /// Takes the time of a read of so many pages into account.
+    /// Adds a read of `pages` pages to the latency average.
     pub(crate) fn record_read_latency(&mut self, time: Duration, pages: usize) {
         let usual = if pages > 1 { &mut self.shared_latency } else { &mut self.read_latency };
         let time = time / pages.max(1) as u32;
@@ -186,46 +186,46 @@ impl Node {
 
 pub(crate) struct Member {
     pub(crate) node: usize,
-    /// What its segment keeps.
+    /// Whether the segment is full or a tail.
     pub(crate) kind: SegmentKind,
     pub(crate) created: bool,
     pub(crate) scl: Lsn,
-    /// New batches are sent to it.
+    /// Whether new batches are sent to this member.
     pub(crate) live: bool,
-    /// A task brings it up to date.
+    /// Whether a task is bringing this member up to date.
     pub(crate) joining: bool,
-    /// It refused a batch, and has taken none since.
+    /// Whether the member rejected a batch and has accepted none since.
     pub(crate) refused: bool,
-    /// Sequence number of the next batch for it.
+    /// The sequence number of the next batch to send.
     pub(crate) next: u64,
     /// One above the highest sequence number ever put on a connection.
     pub(crate) sent: u64,
-    /// LSN up to which batches were put on the current connection.
+    /// The LSN up to which batches were queued on the current connection.
     pub(crate) sent_to: Lsn,
-    /// It stands in its node's `dirty`.
+    /// Whether the member's group is in its node's `dirty` queue.
     pub(crate) queued: bool,
-    /// Acknowledgements so far.
+    /// The number of acknowledgements received.
     pub(crate) acks: u64,
-    /// SCL and acknowledgements at the last look.
+    /// The SCL and acknowledgement count at the last tick.
     pub(crate) seen: (Lsn, u64),
-    /// VDL and PGMRPL that it was last told by a message of their own.
+    /// The VDL and PGMRPL in the last `Advance` request to this member.
     pub(crate) told: (Lsn, Lsn),
 }
 
 pub(crate) struct Group {
     pub(crate) segment: SegmentId,
     pub(crate) membership: Membership,
-    /// By the indices of `membership`, with former members, which are never live.
+    /// The members, indexed as in `membership`. Former members remain but are never live.
     pub(crate) members: Vec<Member>,
     /// Batches that some member may still need.
     pub(crate) log: VecDeque<Rc<OutBatch>>,
-    /// Sequence number of the first of `log`.
+    /// The sequence number of the first batch in `log`.
     pub(crate) log_base: u64,
-    /// Last record sealed.
+    /// The LSN of the last sealed record.
     pub(crate) last: Lsn,
-    /// The newest membership epoch that the metadata service knows to be known here.
+    /// The latest membership epoch that this writer has confirmed to the metadata service.
     pub(crate) confirmed: MembershipEpoch,
-    /// It stands in [`Core::active`].
+    /// Whether the group is in [`Core::active`].
     pub(crate) is_active: bool,
 }
 
@@ -255,17 +255,17 @@ impl Group {
         self.members.iter().enumerate().filter(|(_, m)| m.live).map(|(n, _)| n).collect()
     }
 
-    /// The index of the member on a node.
+    /// Returns the index of the member on `node`.
     pub(crate) fn member_on(&self, node: usize) -> Option<usize> {
         self.membership.members().find(|member| self.members[*member].node == node)
     }
 
-    /// Which of the kept batches is the first that a segment complete to `scl` lacks.
+    /// Returns the index of the first retained batch that a segment with this `scl` lacks.
     fn first_beyond(&self, scl: Lsn) -> usize {
         self.log.partition_point(|batch| batch.last <= scl)
     }
 
-    /// One above the newest batch's sequence number.
+    /// Returns the sequence number after that of the newest batch.
     pub(crate) fn log_end(&self) -> u64 {
         self.log_base + self.log.len() as u64
     }
@@ -273,22 +273,22 @@ impl Group {
 
 pub(crate) struct Core {
     pub(crate) groups: Vec<Group>,
-    /// The groups that have changed since the last tick, or were not at rest then. Periodic work looks at no others.
+    /// The groups that have changed since the last tick or still had work then. Periodic work skips all others.
     pub(crate) active: Vec<usize>,
     pub(crate) nodes: Vec<Node>,
     /// Present once the volume is open.
     pub(crate) tracker: Option<Tracker>,
-    /// All truncation ranges, in the opening's final list.
+    /// The truncation ranges that the opening settled on.
     pub(crate) ranges: Vec<TruncationRange>,
-    /// Last LSN of the round that is not durable as a whole.
+    /// The last LSN of the round in flight, until all of it is durable.
     pub(crate) on_the_way: Option<Lsn>,
-    /// The node that acknowledged log last.
+    /// The node that most recently acknowledged log.
     pub(crate) acked_last: usize,
     pub(crate) commits: GroupCommit,
-    /// When the next round is due; set while something gathers.
+    /// When the next round is due. Set while log is accumulating.
     pub(crate) round_due: Option<Moment>,
     pub(crate) retained_bytes: usize,
-    /// Nothing is sent any more.
+    /// Whether sending has stopped because the volume is lost or closed.
     pub(crate) stopped: bool,
     pub(crate) next_request: u32,
     pub(crate) reads: u64,
@@ -334,20 +334,20 @@ impl Core {
         self.activate(self.groups.len() - 1);
     }
 
-    /// Forgets all groups.
+    /// Removes all groups.
     pub(crate) fn clear_groups(&mut self) {
         self.groups.clear();
         self.active.clear();
     }
 
-    /// Has the next tick look at a group.
+    /// Marks a group for the next tick's periodic work.
     pub(crate) fn activate(&mut self, group: usize) {
         if !std::mem::replace(&mut self.groups[group].is_active, true) {
             self.active.push(group);
         }
     }
 
-    /// A member on a node that may be new.
+    /// Creates a member, and adds its node if that is not known yet.
     pub(crate) fn new_member(&mut self, info: &MemberInfo) -> Member {
         let known = self.nodes.iter().position(|n| n.id == info.node);
         let node = known.unwrap_or_else(|| {
@@ -357,12 +357,12 @@ impl Core {
         Member::new(node, info)
     }
 
-    /// True when a node has a member.
+    /// Whether the node hosts a member of any group.
     pub(crate) fn is_used(&self, node: usize) -> bool {
         self.groups.iter().any(|group| group.member_on(node).is_some())
     }
 
-    /// The nodes that have a member and no task that keeps them connected; the caller starts one.
+    /// Returns the nodes that host a member but have no connection task. The caller must start one for each.
     pub(crate) fn unlinked(&mut self) -> Vec<usize> {
         let idle: Vec<usize> =
             (0..self.nodes.len()).filter(|node| !self.nodes[*node].linked && self.is_used(*node)).collect();
@@ -379,13 +379,13 @@ impl Core {
         self.groups[at.group].members[at.member].node
     }
 
-    /// The members on a node.
+    /// Returns the members that a node hosts.
     pub(crate) fn places_on(&self, node: usize) -> Vec<Place> {
         let on_node = |(group, g): (usize, &Group)| Some(Place { group, member: g.member_on(node)? });
         self.groups.iter().enumerate().filter_map(on_node).collect()
     }
 
-    /// The call that a reply belongs to, if one waits for it.
+    /// Removes and returns the outstanding call that a reply belongs to.
     pub(crate) fn take_call(&mut self, now: Moment, node: usize, request: u64) -> Option<Call> {
         let node = &mut self.nodes[node];
         let link = node.link.as_mut()?;
@@ -397,7 +397,7 @@ impl Core {
         Some(call)
     }
 
-    /// An acknowledgement. Fails when there is no such segment.
+    /// Handles an append acknowledgement. Fails if the segment is not part of this volume.
     pub(crate) fn on_appended(&mut self, node: usize, segment: SegmentId, scl: Lsn) -> Result<(), String> {
         self.nodes[node].counters.acks.inc();
         self.acked_last = node;
@@ -405,14 +405,14 @@ impl Core {
         let Some(known) = self.groups.get(group).filter(|g| g.segment == segment) else {
             return Err(format!("an acknowledgement of {segment:?}, which is no segment of this volume"));
         };
-        // It may have been a member when the batch was sent.
+        // The node may have left the group since the batch was sent.
         let Some(member) = known.member_on(node) else { return Ok(()) };
         self.groups[group].members[member].acks += 1;
         self.record_scl(Place { group, member }, scl);
         Ok(())
     }
 
-    /// A segment has told its SCL: moves the points, and drops batches that all members have.
+    /// Records a segment's SCL, advances the tracker, and drops the batches that all members have.
     pub(crate) fn record_scl(&mut self, at: Place, scl: Lsn) {
         let member = self.member(at);
         member.scl = member.scl.max(scl);
@@ -428,7 +428,8 @@ impl Core {
         }
     }
 
-    /// Starts or goes on sending to a segment that is complete to `scl`. False when it lacks log that is not kept.
+    /// Starts or resumes sending to a segment that is complete up to `scl`. Returns false if it needs log that is no longer
+    /// retained.
     pub(crate) fn go_live(&mut self, at: Place, scl: Lsn) -> bool {
         let group = &mut self.groups[at.group];
         let at_batch = group.first_beyond(scl);
@@ -451,14 +452,14 @@ impl Core {
         seamless
     }
 
-    /// The kept batch that goes on where a segment is complete to `scl`.
+    /// Returns the retained batch that directly follows `scl` in the group's log.
     pub(crate) fn kept_behind(&self, group: usize, scl: Lsn) -> Option<Bytes> {
         let group = &self.groups[group];
         let next = group.log.get(group.first_beyond(scl))?;
         (next.prev_pg <= scl).then(|| next.bytes.clone())
     }
 
-    /// Puts a member among those of its node that have something to be sent.
+    /// Adds a member's group to its node's `dirty` queue if it has unsent batches.
     pub(crate) fn enqueue(&mut self, at: Place) {
         let end = self.groups[at.group].log_end();
         let member = self.member(at);
@@ -469,7 +470,7 @@ impl Core {
         }
     }
 
-    /// A segment gets nothing more until it has joined again.
+    /// Stops sending to a segment until it has rejoined.
     pub(crate) fn set_away(&mut self, at: Place) {
         let member = self.member(at);
         member.live = false;

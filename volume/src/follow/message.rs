@@ -1,4 +1,4 @@
-//! What a writer and a replica say to each other, in frames ([`sextant_redo::frame`]).
+//! The messages between a writer and a replica, sent in frames ([`sextant_redo::frame`]).
 //!
 //! | kind | message | payload |
 //! | --- | --- | --- |
@@ -11,7 +11,7 @@
 //! | 74 | void mark | u64 |
 //! | 76 | [`WriterState`] | JSON |
 //!
-//! Numbers are little-endian; JSON is for what is said seldom, and ignores fields that it does not know.
+//! Numbers are little-endian. Infrequent messages use JSON, and unknown fields are ignored.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -30,56 +30,57 @@ const MEMBERS: u8 = 72;
 const VOID: u8 = 74;
 const WRITER: u8 = 76;
 
-/// A replica's first word.
+/// A replica's first message, which requests the log stream.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Follow {
-    /// The cluster that it belongs to.
+    /// The replica's cluster.
     pub cluster: ClusterId,
-    /// The volume that it wants.
+    /// The volume to follow.
     pub volume: VolumeId,
-    /// Its name.
+    /// The replica's instance name.
     pub instance: String,
-    /// It has all log up to here; none when it begins.
+    /// The LSN up to which the replica has all log, or `None` if it is starting.
     pub has: Option<Lsn>,
-    /// The lowest LSN of a snapshot in use there.
+    /// The LSN of the oldest snapshot in use on the replica.
     pub floor: Lsn,
-    /// It keeps the log in a volume of its own in another region. What it says that it has applied is durable there.
+    /// Whether the follower stores the log in its own volume in another region. The LSN that it reports as applied is then durable
+    /// there.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub region: bool,
-    /// It reads [`ToReplica::packed`] messages.
+    /// Whether the replica understands [`ToReplica::packed`] messages.
     #[serde(default)]
     pub unpacks: bool,
 }
 
-/// The writer's first word.
+/// The writer's first message, in response to `Follow`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Welcome {
     /// The writer's volume epoch.
     pub epoch: VolumeEpoch,
-    /// The replica may keep what it has: log comes from `begins` on, which is not above what it has.
+    /// Whether the replica may keep its cache, because the stream starts at a `begins` that it has already reached.
     pub goes_on: bool,
-    /// The log that follows goes on behind this record.
+    /// The LSN after which the streamed log begins.
     pub begins: Lsn,
-    /// The last record of each protection group; of use only to who begins.
+    /// The last LSN of each protection group. Only a replica that starts with an empty cache needs it.
     pub last_of: Vec<Lsn>,
-    /// Snapshots below see nothing that can be relied on: what they need may have been reclaimed.
+    /// Snapshots below this LSN are invalid, because their row versions may have been reclaimed.
     pub void: Lsn,
-    /// Who keeps the volume.
+    /// The volume's protection groups and their members.
     pub members: Members,
 }
 
-/// The volume's protection groups, as the writer counts them.
+/// The volume's protection groups, as the writer knows them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Members {
-    /// In order.
+    /// The groups, in order.
     pub groups: Vec<PgInfo>,
-    /// In place of `groups`, on the wire only.
+    /// The compact encoding that replaces `groups` on the wire.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     packed: Option<PackedGroups>,
 }
 
 impl Members {
-    /// These groups, in order.
+    /// Wraps `groups`, which must be in order.
     #[must_use]
     pub fn of(groups: Vec<PgInfo>) -> Members {
         Members { groups, packed: None }
@@ -95,90 +96,90 @@ impl Members {
     }
 }
 
-/// How far the log is durable. Also a sign of life.
+/// A message that reports the VDL. It also serves as a heartbeat.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Durable {
-    /// Everything at or below is, and was sent before.
+    /// The VDL. All log at or below it is durable and was sent before this message.
     pub vdl: Lsn,
-    /// The last commit at or below it that changed the catalog.
+    /// The last commit at or below `vdl` that changed the catalog.
     pub catalog: Lsn,
-    /// When this was said, in microseconds of the writer's clock.
+    /// The time of the report, in microseconds of the writer's clock.
     pub at: i64,
 }
 
-/// Whether the writer can commit, and what it takes of its machine: replicas that may follow it are to be as large. Builds that do not
-/// know it pass over it.
+/// A report of whether the writer can commit and of its resources, so that failover candidates can be sized to match. Older
+/// versions ignore this message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct WriterState {
-    /// Its page cache.
+    /// The size of the writer's page cache, in bytes.
     pub cache_bytes: u64,
-    /// Processors that its sessions may use, in thousandths.
+    /// The processors that the writer's sessions may use, in thousandths.
     pub processors_m: u32,
-    /// For how long nobody has been connected to it, in whole seconds.
+    /// How long the writer has had no client connections, in whole seconds.
     pub quiet_s: u64,
-    /// It has a write quorum in every protection group. Older builds do not say.
+    /// Whether the writer has a write quorum in every protection group. Older versions omit this field.
     #[serde(default)]
     pub can_commit: bool,
 }
 
-/// How far a replica is.
+/// A replica's report of its replay progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Progress {
-    /// Log applied to its cached pages.
+    /// The LSN up to which log is applied to the replica's cached pages.
     pub applied: Lsn,
-    /// What new snapshots see.
+    /// The LSN that new snapshots see.
     pub visible: Lsn,
-    /// The lowest LSN of a snapshot in use.
+    /// The LSN of the oldest snapshot in use.
     pub floor: Lsn,
-    /// The lowest point at which it may still read pages.
+    /// The lowest LSN at which the replica may still read pages.
     pub reads: Lsn,
-    /// The time in the last [`Durable`] that is visible.
+    /// The timestamp of the last [`Durable`] message that is visible.
     pub at: i64,
 }
 
-/// From the writer.
+/// A message from a writer to a replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ToReplica {
-    /// Answers [`Follow`].
+    /// The response to [`Follow`].
     Welcome(Welcome),
     /// A sealed batch.
     Batch(Bytes),
-    /// See there.
+    /// The VDL has advanced, or a heartbeat is due.
     Durable(Durable),
     /// The members have changed.
     Members(Members),
-    /// The writer does not wait any longer for snapshots below: what they need is about to be reclaimed.
+    /// The writer no longer waits for snapshots below this LSN, and is about to reclaim their row versions.
     Void(Lsn),
-    /// See there.
+    /// The writer's health and resources.
     Writer(WriterState),
 }
 
-/// From a replica.
+/// A message from a replica to a writer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ToWriter {
-    /// The first word.
+    /// The request that starts the stream.
     Follow(Follow),
-    /// See there.
+    /// The replica's replay progress.
     Progress(Progress),
 }
 
-/// A frame that is no message of this protocol.
+/// The error for a frame that is not a valid message of this protocol.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum MessageError {
-    /// The numbers in it.
+    /// The binary payload is malformed.
     #[error("malformed message: {0}")]
     Numbers(#[from] DecodeError),
-    /// The JSON in it.
+    /// The JSON payload is malformed.
     #[error("malformed message: {0}")]
     Json(#[from] serde_json::Error),
-    /// What it is.
+    /// The message kind is unknown.
     #[error("a message of unknown kind {0}")]
     Kind(u8),
 }
 
 fn put_json(out: &mut Vec<u8>, kind: u8, message: &impl Serialize) {
-    // These types have string keys and no other way to fail.
+    // Serialization cannot fail, because these types have only string keys.
     let payload = serde_json::to_vec(message).unwrap_or_default();
     frame::encode(out, kind, 0, &payload);
 }
@@ -189,7 +190,8 @@ fn put_numbers<const N: usize>(out: &mut Vec<u8>, kind: u8, numbers: [u64; N]) {
 }
 
 impl ToReplica {
-    /// The same message for a replica that says [`Follow::unpacks`]. The members of many thousand groups fit no frame otherwise.
+    /// Converts the message to the compact form for a replica that set [`Follow::unpacks`]. Otherwise the members of many
+    /// thousands of groups would not fit in a frame.
     #[must_use]
     pub fn packed(self) -> ToReplica {
         match self {
@@ -201,7 +203,7 @@ impl ToReplica {
         }
     }
 
-    /// Appends its frame.
+    /// Appends the message's frame to `out`.
     pub fn encode(&self, out: &mut Vec<u8>) {
         match self {
             ToReplica::Welcome(welcome) => put_json(out, WELCOME, welcome),
@@ -215,7 +217,7 @@ impl ToReplica {
         }
     }
 
-    /// Reads a frame; `None` for a kind that a later build may send.
+    /// Decodes a frame. Returns `None` for a kind that a later version may send.
     ///
     /// # Errors
     /// [`MessageError`].
@@ -242,7 +244,7 @@ impl ToReplica {
 }
 
 impl ToWriter {
-    /// Appends its frame.
+    /// Appends the message's frame to `out`.
     pub fn encode(&self, out: &mut Vec<u8>) {
         match self {
             ToWriter::Follow(follow) => put_json(out, FOLLOW, follow),
@@ -253,7 +255,7 @@ impl ToWriter {
         }
     }
 
-    /// Reads a frame; `None` for a kind that a later build may send.
+    /// Decodes a frame. Returns `None` for a kind that a later version may send.
     ///
     /// # Errors
     /// [`MessageError`].

@@ -1,11 +1,11 @@
-//! Following another engine's volume: what a read replica needs of it.
+//! What a read replica needs in order to follow another engine's volume.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `message` | what a writer and a replica say to each other |
-//! | `order` | from batches of all protection groups to whole mini-transactions in the order of the log |
-//! | `reader` | pages from storage, at an earlier point than the writer's |
-//! | `store` | the volume as a replica's page cache sees it: how far log is applied, and how far statements see |
+//! | `message` | the messages between writer and replica |
+//! | `order` | merges the groups' batches into complete mini-transactions in log order |
+//! | `reader` | reads pages from storage at the replica's read point |
+//! | `store` | the volume as a replica's page cache sees it, with its applied and visible LSNs |
 
 mod message;
 mod order;
@@ -25,16 +25,16 @@ pub use order::{Located, Order, OrderError};
 pub use reader::PageReader;
 pub use store::ReplicaStore;
 
-/// Where a replica reads pages.
+/// The source from which a replica reads pages.
 pub trait PageSource: Send + Sync + 'static {
-    /// How pages are spread over protection groups.
+    /// Returns the mapping of pages to protection groups.
     fn geometry(&self) -> Geometry;
 
-    /// From now on the volume is written under this epoch, and kept by these.
+    /// Sets the writer's epoch and the protection groups to use for subsequent reads.
     fn follow(&self, epoch: VolumeEpoch, groups: Vec<PgInfo>);
 
-    /// The image of `page` as of `read_point`; `required_scl` is the last record of its protection group at or below that. Fails with
-    /// [`VolumeError::ReadPointGone`] when storage keeps no versions of that age any more.
+    /// Reads `page` as of `read_point`. `required_scl` is the last LSN of its protection group at or below that point. Fails with
+    /// [`VolumeError::ReadPointGone`] if storage no longer retains that version.
     fn read(
         &self,
         page: PageId,
@@ -42,7 +42,7 @@ pub trait PageSource: Send + Sync + 'static {
         required_scl: Lsn,
     ) -> BoxFuture<'_, Result<Page, VolumeError>>;
 
-    /// Asks for several pages of one protection group, at once: see [`crate::LogStore::read_pages`].
+    /// Starts reading several pages of one protection group immediately; see [`crate::LogStore::read_pages`].
     fn read_several(
         &self,
         pages: &[PageId],
@@ -52,7 +52,7 @@ pub trait PageSource: Send + Sync + 'static {
         Box::pin(std::future::ready(vec![None; pages.len()]))
     }
 
-    /// The same for their excerpts: see [`crate::LogStore::read_excerpts`].
+    /// Starts reading filtered versions of several pages of one protection group; see [`crate::LogStore::read_excerpts`].
     fn cut_several(
         &self,
         pages: &[PageId],

@@ -1,8 +1,9 @@
-//! From batches, one protection group each, to mini-transactions in the order of the volume's log. A pure core.
+//! Merges the batches of all protection groups into mini-transactions in log order. This is a pure state machine.
 //!
-//! What must hold: mini-transactions come out whole, each once, in the order of the log, and only up to the VDL that the writer told.
-//! The next record is the one whose volume back-link names the last one: of two writers' records, those above the point at which
-//! the later one opened the volume are void, and are dropped when that is known.
+//! Invariants: mini-transactions are returned complete, exactly once, in log order, and only up to the VDL that the writer
+//! reported. The next record is the one whose volume back-link points to the last record returned. When the writer changes, the
+//! old writer's records above the LSN at which the new one opened the volume are invalid, and are dropped as soon as that LSN is
+//! known.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -13,83 +14,82 @@ use bytes::Bytes;
 use sextant_redo::batch::cut_after;
 use sextant_redo::{Batch, BatchError, DecodeError, Lsn, PgId, Record, RecordAt};
 
-/// A record, still in its batch.
+/// An encoded log record that shares its batch's memory, with its LSN and protection group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Located {
-    /// Whose log it is in.
+    /// The record's protection group.
     pub pg: PgId,
-    /// Its LSN.
     pub lsn: Lsn,
     bytes: Bytes,
 }
 
 impl Located {
-    /// A record as it stands in its batch.
+    /// Wraps the bytes of a record, as encoded in its batch.
     pub(crate) fn new(pg: PgId, lsn: Lsn, bytes: Bytes) -> Located {
         Located { pg, lsn, bytes }
     }
 
-    /// The record. Its batch was checked when it came.
+    /// Decodes the record. Its batch was validated on arrival.
     ///
     /// # Errors
-    /// None that a checked batch can give.
+    /// None for a validated batch.
     pub fn record(&self) -> Result<Record<'_>, DecodeError> {
         Record::decode_alone(&self.bytes, self.lsn)
     }
 }
 
-/// Log that does not fit: the replica must begin anew.
+/// An inconsistency in the received log, after which the replica must start over.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum OrderError {
-    /// A batch is damaged.
+    /// A batch is corrupt.
     #[error(transparent)]
     Batch(#[from] BatchError),
-    /// A record in a checked batch cannot be read.
+    /// A record in a validated batch cannot be decoded.
     #[error(transparent)]
     Record(#[from] DecodeError),
-    /// The writer says that log is durable that it has not sent.
+    /// The writer reported log as durable that it has not sent.
     #[error("log between {have} and {next} is missing")]
     Missing {
-        /// The last record that there is.
+        /// The last LSN before the gap.
         have: Lsn,
-        /// The next one that came.
+        /// The next LSN that was received.
         next: Lsn,
     },
 }
 
-/// See the module.
+/// A reorder buffer that turns per-group batches into mini-transactions in log order.
 #[derive(Debug)]
 pub struct Order {
-    /// Last record handed out.
+    /// The LSN of the last record returned.
     last: Lsn,
-    /// Last record that came.
+    /// The highest LSN received.
     newest: Lsn,
     waiting: BTreeMap<PgId, VecDeque<Batch>>,
-    /// The next record of each group that has one: its LSN, the group, its place in the group's first batch.
+    /// The next record of each group that has one, as its LSN, group, and index in the group's first batch.
     next: BinaryHeap<Reverse<(Lsn, PgId, usize)>>,
 }
 
 impl Order {
-    /// Log goes on behind `last`, a consistency point.
+    /// Creates a buffer for the log after `last`, which must be a consistency point.
     #[must_use]
     pub fn new(last: Lsn) -> Order {
         Order { last, newest: last, waiting: BTreeMap::new(), next: BinaryHeap::new() }
     }
 
-    /// The last record handed out.
+    /// Returns the LSN of the last record that `next` returned.
     #[must_use]
     pub fn last(&self) -> Lsn {
         self.last
     }
 
-    /// All log up to here has come.
+    /// Returns the LSN up to which all log has been received.
     #[must_use]
     pub fn newest(&self) -> Lsn {
         self.newest
     }
 
-    /// Takes a batch. What is there already is passed over.
+    /// Adds a batch. A batch that was already received is ignored.
     ///
     /// # Errors
     /// [`OrderError::Batch`].
@@ -109,7 +109,7 @@ impl Order {
         Ok(())
     }
 
-    /// Puts a group's next record among those to choose from, from a place in its first batch on.
+    /// Pushes the group's next unreturned record onto the heap, searching from index `at` in its first batch.
     fn offer(&mut self, pg: PgId, mut at: usize) {
         let Some(waiting) = self.waiting.get_mut(&pg) else { return };
         while let Some(batch) = waiting.front() {
@@ -122,7 +122,7 @@ impl Order {
         }
     }
 
-    /// Drops what came above `end`: a later writer opened the volume there, and it never was durable.
+    /// Drops the records above `end`, where a later writer opened the volume. They were never durable.
     pub fn cut(&mut self, end: Lsn) {
         for waiting in self.waiting.values_mut() {
             while let Some(batch) = waiting.pop_back_if(|batch| batch.header().last > end) {
@@ -137,7 +137,7 @@ impl Order {
         groups.into_iter().for_each(|pg| self.offer(pg, 0));
     }
 
-    /// The next whole mini-transaction at or below `vdl`, into `out`; false when there is none yet.
+    /// Stores the next complete mini-transaction at or below `vdl` in `out`. Returns false if there is none yet.
     ///
     /// # Errors
     /// [`OrderError::Missing`].
@@ -164,7 +164,7 @@ impl Order {
         }
         match out.first() {
             None => Ok(false),
-            // The VDL is a consistency point, so the rest was to be there.
+            // The VDL is a consistency point, so the rest of the mini-transaction should have arrived.
             Some(first) => Err(OrderError::Missing { have: self.last, next: first.lsn }),
         }
     }
@@ -178,7 +178,7 @@ mod tests {
 
     use super::*;
 
-    /// A writer's log over three groups: which group each record of each mini-transaction is in, and where rounds end.
+    /// Generates a writer's log over three groups, given the group of each record and the round boundaries.
     struct Writer {
         last: Lsn,
         next: Lsn,

@@ -1,5 +1,5 @@
-//! Reads pages of a volume that another engine writes. It speaks to storage under the epochs that the writer told, so it never makes
-//! a segment refuse the writer.
+//! Reads pages of a volume that another engine writes. It uses the epochs that the writer reported, so it never causes a segment
+//! to fence the writer.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::host::{Host, TokioHost};
 use crate::past::Past;
 use crate::{BoxFuture, Candidacy, Excerpts, LAL_BYTES, PageImage, Tuning, VolumeError, images};
 
-/// See the module.
+/// A handle for reading pages of a volume that another engine writes.
 #[derive(Debug, Clone)]
 pub struct PageReader {
     commands: mpsc::UnboundedSender<Command>,
@@ -53,7 +53,7 @@ fn setup(
     }
 }
 
-/// Reads pages until nobody can ask any more.
+/// Serves page reads until all handles are dropped.
 async fn serve(
     host: Rc<dyn Host>,
     directory: Rc<dyn Directory>,
@@ -66,10 +66,10 @@ async fn serve(
 }
 
 impl PageReader {
-    /// Starts the thread that keeps the connections to storage. It ends when the last clone of this is dropped.
+    /// Starts the thread that maintains the connections to storage. It exits when the last clone of the reader is dropped.
     ///
     /// # Errors
-    /// [`VolumeError::Protocol`] when there is no thread to be had.
+    /// [`VolumeError::Protocol`] if the thread cannot be started.
     pub fn start(
         meta: MetaClient,
         cluster: ClusterId,
@@ -92,7 +92,7 @@ impl PageReader {
         Ok(PageReader { commands, geometry })
     }
 
-    /// The same as a task of `host`.
+    /// Like `start`, but runs the reader as a task of `host` instead of a thread.
     #[must_use]
     pub fn on(
         host: &Rc<dyn Host>,
@@ -126,7 +126,7 @@ impl PageSource for PageReader {
     }
 
     fn follow(&self, epoch: VolumeEpoch, groups: Vec<PgInfo>) {
-        // The thread ends after this only.
+        // This cannot fail, because the thread outlives this handle.
         let _ = self.commands.send(Command::Follow { epoch, groups });
     }
 

@@ -1,13 +1,13 @@
-//! The volume as a replica's page cache and transactions see it. Nothing can be written; pages are read at the point up to which the
-//! writer's log is applied here; snapshots see what is *visible*.
+//! The volume as a replica's page cache and transactions see it. It is read-only, pages are read at the LSN up to which the
+//! writer's log is applied, and snapshots see the *visible* LSN.
 //!
 //! | point | meaning |
 //! | --- | --- |
-//! | read point | raised before a mini-transaction is applied to the cache: a page that is fetched from then on has it |
+//! | read point | raised before a mini-transaction is applied to the cache, so that any page fetched afterwards includes it |
 //! | applied | the last mini-transaction whose changes are in every cached page |
-//! | visible | what new snapshots see: *applied*, or what came before a change of the catalog that is not read yet |
+//! | visible | what new snapshots see: *applied*, or the LSN before a catalog change that has not been loaded yet |
 //!
-//! What must hold: visible <= applied <= read point <= VDL, and none of them ever goes back.
+//! Invariants: visible <= applied <= read point <= VDL, and none of them ever decreases.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering::SeqCst};
@@ -20,39 +20,40 @@ use tokio::sync::watch;
 use super::{Durable, Located, PageSource};
 use crate::{BoxFuture, Excerpts, LogStore, PageImage, Reservation, VolumeError, images};
 
-/// See the module.
+/// The read-only log store of a replica.
 pub struct ReplicaStore {
     source: Arc<dyn PageSource>,
     reads: Mutex<ReadFrom>,
     applied: AtomicU64,
     visible: AtomicU64,
-    /// When the writer said how far it was that is visible now, in microseconds of its clock.
+    /// The timestamp of the writer's report for the visible LSN, in microseconds of the writer's clock.
     said_at: AtomicI64,
     sight: Mutex<Sight>,
-    /// Counts moves of the points above, for those who wait for one.
+    /// A counter that wakes waiters when one of the LSNs advances.
     moved: watch::Sender<u64>,
-    /// Why nothing more comes.
+    /// The reason why replication has ended, once it has.
     ended: watch::Sender<Option<VolumeError>>,
 }
 
-/// Where pages are read.
+/// The read point for page fetches.
 struct ReadFrom {
     point: Lsn,
-    /// The last record of each protection group at or below it.
+    /// The last LSN of each protection group at or below `point`.
     last_of: Vec<Lsn>,
 }
 
-/// What the catalog has to do with what is visible.
+/// The catalog LSNs that limit the visible LSN.
 #[derive(Debug, Clone, Copy)]
 struct Sight {
-    /// The last commit, applied here, that changed the catalog.
+    /// The last applied commit that changed the catalog.
     changed: Lsn,
-    /// The catalog that statements use is as of here.
+    /// The LSN as of which the catalog in use was loaded.
     read: Lsn,
 }
 
 impl ReplicaStore {
-    /// A replica that begins at `begins`, with an empty cache; `last_of` is each protection group's last record there.
+    /// Creates the store of a replica that starts at `begins` with an empty cache. `last_of` has each protection group's last LSN
+    /// at that point.
     #[must_use]
     pub fn new(source: Arc<dyn PageSource>, begins: Lsn, last_of: Vec<Lsn>) -> Arc<ReplicaStore> {
         Arc::new(ReplicaStore {
@@ -67,13 +68,13 @@ impl ReplicaStore {
         })
     }
 
-    /// Where it reads pages.
+    /// Returns the source from which pages are read.
     #[must_use]
     pub fn source(&self) -> &dyn PageSource {
         &*self.source
     }
 
-    /// Before a mini-transaction is applied: whoever begins to fetch a page from now on gets it with that.
+    /// Raises the read point before `mtr` is applied, so that any page fetch that starts afterwards includes it.
     pub fn begin(&self, mtr: &[Located]) {
         let mut reads = self.reads.lock();
         for record in mtr {
@@ -87,18 +88,19 @@ impl ReplicaStore {
         }
     }
 
-    /// Every cached page has what [`ReplicaStore::begin`] was told.
+    /// Records that every cached page has the log up to `lsn`, which was passed to [`ReplicaStore::begin`].
     pub fn applied_to(&self, lsn: Lsn) {
         self.applied.fetch_max(lsn.0, SeqCst);
     }
 
-    /// The last mini-transaction that every cached page has.
+    /// Returns the LSN of the last mini-transaction that is applied to every cached page.
     #[must_use]
     pub fn applied(&self) -> Lsn {
         Lsn(self.applied.load(SeqCst))
     }
 
-    /// All that was durable at `said.at` is applied. What is visible stands until the last change of the catalog in it has been read.
+    /// Records that all log that was durable at `said.at` is applied. The visible LSN advances only once the last catalog change
+    /// in that log has been loaded.
     pub fn caught_up(&self, said: Durable) {
         let mut sight = self.sight.lock();
         sight.changed = sight.changed.max(said.catalog);
@@ -110,13 +112,13 @@ impl ReplicaStore {
         self.moved.send_modify(|count| *count = count.wrapping_add(1));
     }
 
-    /// When the writer was where this replica is, in microseconds of its clock.
+    /// Returns the time at which the writer reported this replica's visible LSN, in microseconds of the writer's clock.
     #[must_use]
     pub fn said_at(&self) -> i64 {
         self.said_at.load(SeqCst)
     }
 
-    /// The catalog that statements use from now on is as of `lsn`.
+    /// Records that the catalog was reloaded as of `lsn`, which lets the visible LSN advance.
     pub fn catalog_read(&self, lsn: Lsn) {
         let mut sight = self.sight.lock();
         sight.read = sight.read.max(lsn);
@@ -126,7 +128,7 @@ impl ReplicaStore {
         self.moved.send_modify(|count| *count = count.wrapping_add(1));
     }
 
-    /// Resolves when the catalog has changed since it was read.
+    /// Resolves when the catalog has changed since it was last loaded.
     pub async fn catalog_changed(&self) {
         let mut moved = self.moved.subscribe();
         loop {
@@ -134,17 +136,17 @@ impl ReplicaStore {
             if sight.changed > sight.read {
                 return;
             }
-            // The sender lives as long as `self`.
+            // This cannot fail, because `self` owns the sender.
             let _ = moved.changed().await;
         }
     }
 
-    /// Nothing more comes: whoever waits is told why.
+    /// Ends replication and wakes all waiters with the error `why`.
     pub fn end(&self, why: VolumeError) {
         self.ended.send_replace(Some(why));
     }
 
-    /// At which point a page is read, and the last record of its protection group there.
+    /// Returns the current read point and the last LSN of the page's protection group at that point.
     fn read_point(&self, page: PageId) -> (Lsn, Lsn) {
         let group = self.source.geometry().pg_of(page).0 as usize;
         let reads = self.reads.lock();
@@ -157,7 +159,8 @@ impl ReplicaStore {
             moved.mark_unchanged();
             let (point, required) = self.read_point(page);
             match self.source.read(page, point, required).await {
-                // Storage gives up nothing above what is durable: log has been applied since, or will be in a moment.
+                // Storage never discards versions above the VDL, so newer log has been applied or soon will be. Retry at the newer
+                // read point.
                 Err(VolumeError::ReadPointGone { .. }) if ended.borrow().is_none() => {
                     if self.reads.lock().point == point {
                         tokio::select! {
@@ -190,7 +193,7 @@ impl ReplicaStore {
 }
 
 impl LogStore for ReplicaStore {
-    /// What is visible.
+    /// Returns the visible LSN.
     fn vdl(&self) -> Lsn {
         Lsn(self.visible.load(SeqCst))
     }
@@ -229,7 +232,7 @@ impl LogStore for ReplicaStore {
         Box::pin(self.read(page))
     }
 
-    /// What storage does not give at this point, it gives at a later one to who asks for the page alone.
+    /// Pages that storage cannot return at this read point are left to single-page reads, which retry at a later one.
     fn read_pages(&self, pages: &[PageId]) -> BoxFuture<'_, Vec<Option<PageImage>>> {
         let asked: Vec<_> = images::requests(self.source.geometry(), pages)
             .map(|some| {

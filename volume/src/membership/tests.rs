@@ -1,4 +1,4 @@
-//! Changes of members by example and over random histories.
+//! Example-based and property tests of membership changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,12 +12,12 @@ use crate::quorum::tests::{meet, seats_of};
 
 const NEVER: fn(usize) -> bool = |_| false;
 
-/// A group as the metadata service tells it: six seats, each with its successor.
+/// Returns a group of full segments as the metadata service reports it: six seats, each with an optional replacement.
 fn info(epoch: u64, seats: &[(u64, Option<u64>)]) -> PgInfo {
     info_of(Segments::Full, epoch, seats)
 }
 
-/// The same of either mix of segments.
+/// Like `info`, with the given mix of segment kinds.
 fn info_of(segments: Segments, epoch: u64, seats: &[(u64, Option<u64>)]) -> PgInfo {
     let kinds = seats_of(segments, &[]);
     let holders = seats.iter().zip(&kinds).map(|((old, _), seat)| (*old, seat.kind));
@@ -74,7 +74,7 @@ fn a_replacement_from_begin_to_finish() {
     assert_eq!(membership.members().collect::<Vec<_>>(), [0, 1, 2, 3, 4, 6]);
 }
 
-/// With D and E gone too, F back, and the successor gone: only the way back is open, and it is.
+/// D, E and the replacement copy are down, and F is back. Only reverting the change can succeed, and it does.
 #[test]
 fn a_reverted_change_needs_nobody_but_the_old_members() {
     let mut membership = Membership::new(&info(1, &plain()));
@@ -98,7 +98,7 @@ fn what_is_not_newer_changes_nothing() {
     assert!(membership.is_settled());
 }
 
-/// Replacing one seat again and again: indices are used again, but never one that is busy or counted.
+/// Repeatedly replacing one seat reuses indices, but never one that is busy or in a quorum.
 #[test]
 fn indices_never_run_out() {
     let mut membership = Membership::new(&info(1, &plain()));
@@ -116,8 +116,8 @@ fn indices_never_run_out() {
     }
 }
 
-/// What may happen: a step of the metadata service, the writer learning of all so far, a member recording what it was
-/// sent.
+/// A possible event: a step in the metadata service, the writer learning all steps so far, or a member recording the epoch that it
+/// was sent.
 #[derive(Debug, Clone)]
 enum Step {
     Begin(usize),
@@ -137,8 +137,8 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 }
 
 proptest! {
-    /// At any time what the writer counts by meets the quorums of the membership that the metadata service has, and of
-    /// every one since the newest that is recorded: an opening now learns of everything that was acknowledged.
+    /// The writer's quorums always intersect those of the metadata service's current membership, and of every membership since the
+    /// last recorded one. An opening therefore finds every acknowledged write.
     #[test]
     fn the_writer_meets_whoever_opens(
         steps in steps(),
@@ -147,7 +147,7 @@ proptest! {
         let info = |epoch, seats: &[(u64, Option<u64>)]| info_of(segments, epoch, seats);
         let (mut seats, mut epoch, mut next_node) = (plain(), 1, 6);
         let mut membership = Membership::new(&info(1, &seats));
-        // What the metadata service has said since, by epoch; members as indices of the writer where it knows them.
+        // The metadata service's memberships so far, by epoch. Members are the writer's indices where it knows them.
         let mut said = BTreeMap::from([(1, seats.clone())]);
         let mut may_finish = BTreeSet::new();
         for step in steps {
@@ -174,7 +174,7 @@ proptest! {
                         let now = membership.epoch();
                         membership.recorded(member, now);
                     }
-                    // The writer may say that a successor is hydrated once the change is settled.
+                    // The writer may report a replacement copy as hydrated once the change is settled.
                     if membership.is_settled() {
                         may_finish.extend(membership.replacements().iter().map(|r| r.new.0));
                     }
@@ -183,13 +183,13 @@ proptest! {
             }
             epoch += 1;
             said.insert(epoch, seats.clone());
-            // Nodes as members: enough for the expressions of one short history.
+            // Node numbers serve as member indices, which suffices only for a short history.
             if next_node >= 30 {
                 break;
             }
             let by_node = |node: NodeId| node.0 as usize;
             let opener = QuorumSet::of_group(&info(epoch, &seats), by_node);
-            // The writer's quorums over node numbers: what the newest epoch it learnt asks for at the least.
+            // The writer's quorums over node numbers: the minimum that the latest epoch it has learned requires.
             let known = QuorumSet::of_group(&info(membership.epoch().0, &said[&membership.epoch().0]), by_node);
             prop_assert!(meet(&opener.write, &known.write), "{:?} {:?}", opener, known);
         }

@@ -1,5 +1,6 @@
-//! A volume as of a point, read from its archive. A page that it had not written whole by then is as its origin had it, with what was
-//! changed since. The origin's archive is asked only for what the branch has never logged: once it has all pages itself, that may be gone.
+//! Reads a volume's pages as of an LSN from its archive. A page that a branch had not logged in full by then is built from its
+//! origin's page plus the branch's changes. The origin's archive is read only for pages that the branch has never logged, so it
+//! may be deleted once the branch has all pages.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -16,21 +17,21 @@ use tokio::sync::mpsc;
 
 use super::{Past, Wanted};
 
-/// Pages that are read at once, at most.
+/// The maximum number of concurrent page reads.
 const AT_ONCE: usize = 32;
-/// Bytes of a run that are read with a page, and the same for a volume that copies all pages.
+/// The readahead in an archive run, in bytes: for single pages, and for a volume that copies all pages.
 pub(super) const READAHEAD: u64 = 256 << 10;
 const READAHEAD_ALL: u64 = 2 << 20;
 
-/// Gives the pages of the volume that a branch began from.
+/// A function that returns the page reader for a branch's origin.
 type Before<'a> = &'a dyn Fn(Origin, Geometry) -> Arc<Past>;
 
 struct Archived<'a> {
     origin: &'a Origin,
     archive: &'a dyn Archive,
-    /// As its newest lists had it.
+    /// The volume's history as of its newest lists.
     history: RefCell<Rc<VolumeHistory<'a>>>,
-    /// What it began from, if it is a branch.
+    /// The page reader for the volume's origin, if it is a branch.
     before: Option<Arc<Past>>,
 }
 
@@ -38,8 +39,8 @@ fn text(error: impl std::fmt::Display) -> String {
     error.to_string()
 }
 
-/// Answers until nobody can ask any more. If the history cannot be opened all who wait are told why, and this ends: whoever asks next
-/// begins anew.
+/// Serves page requests until all senders are dropped. If the history cannot be opened, fails all waiting requests and returns,
+/// and the next request starts a new thread.
 pub(super) async fn serve(origin: Origin, mut wanted: mpsc::UnboundedReceiver<Wanted>) {
     let served = match open_archive(&origin.archive) {
         Ok(archive) => answer(&origin, &archive, &Past::new, &mut wanted).await,
@@ -50,7 +51,8 @@ pub(super) async fn serve(origin: Origin, mut wanted: mpsc::UnboundedReceiver<Wa
     }
 }
 
-/// Opens the history for the first who asks, and answers until nobody can ask any more. If it cannot be opened that one is told why.
+/// Opens the history at the first request and serves requests until all senders are dropped. If opening fails, that first request
+/// gets the error.
 pub(super) async fn answer(
     origin: &Origin,
     archive: &dyn Archive,
@@ -58,7 +60,7 @@ pub(super) async fn answer(
     wanted: &mut mpsc::UnboundedReceiver<Wanted>,
 ) -> Result<(), String> {
     let Some(first) = wanted.recv().await else { return Ok(()) };
-    // Who asked may have given up, here and below.
+    // Send errors are ignored here and below, because the requester may have stopped waiting.
     let archived = &match Archived::open(origin, archive, before).await {
         Ok(archived) => archived,
         Err(why) => {
@@ -120,7 +122,7 @@ impl<'a> Archived<'a> {
     async fn page(&self, page: PageId) -> Result<Page, String> {
         let history = Rc::clone(&self.history.borrow());
         let found = match history.page(page, self.origin.lsn).await {
-            // Runs were folded since the lists were read.
+            // Runs were merged since the lists were read, so reopen the history.
             Err(error) if error.is_stale() => {
                 let history = open(self.origin, self.archive).await?;
                 self.history.replace(Rc::clone(&history));

@@ -1,4 +1,5 @@
-//! Has the storage nodes archive all that a volume has now, and waits for it. The volume is only read: its writer keeps its lease.
+//! Makes the storage nodes archive all of a volume's current log, and waits until they have. The volume is not opened, so its
+//! writer keeps its lease.
 
 use std::time::Duration;
 
@@ -13,30 +14,33 @@ use super::nodes::Nodes;
 use super::point::{PointError, open_history};
 use super::settle::{Copies, settle};
 
-/// How long the archive may stand still although it lacks something.
+/// How long to wait while an incomplete archive makes no progress.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// A writer tells storage nodes five times a second what is durable. After this time it is found out without the writer.
+/// How long to wait for the writer to report the VDL to storage, which it does five times a second, before determining it without
+/// the writer.
 const UNTOLD: Duration = Duration::from_millis(500);
-/// Between two looks at the archive: a quarter of the time that has passed, within these.
+/// The bounds of the archive polling interval, which is a quarter of the time waited so far.
 const LOOK: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(250));
 
-/// A cluster that runs, and can archive what its archive lacks.
+/// A running cluster, which can archive the log that its archive still lacks.
 #[derive(Clone, Copy)]
 pub struct Live<'a> {
-    /// The cluster, as of a moment after the time that is asked for.
+    /// The cluster's state, read after the requested time.
     pub view: &'a ClusterView,
-    /// Is told now and then how long the wait has lasted, and how many bytes of log the archive lacks.
+    /// A callback that periodically receives the time waited so far and the number of log bytes not yet archived.
     pub progress: &'a dyn Fn(Duration, u64),
 }
 
-/// Tells the copies of a volume without a writer what is durable, so that they archive its last commits. False if they may still not know.
+/// Sends the VDL to the copies of a volume that has no writer, so that they archive its last commits. Returns false if some may
+/// not have received it.
 pub async fn settle_unwritten(view: &ClusterView, volume: &VolumeInfo) -> bool {
     let nodes = Nodes::of(view, volume);
     let Some(end) = settle(&nodes, volume, &nodes.states().await).await else { return false };
     nodes.states().await.values().all(|state| state.vdl >= end.min(state.scl))
 }
 
-/// Returns once the archive has every commit that was acknowledged before the call. Gives the history as it is then, if there is one.
+/// Waits until the archive has every commit that was acknowledged before the call. Returns the volume's history at that time, if
+/// it has one.
 pub(super) async fn catch_up<'a>(
     archive: &'a dyn Archive,
     live: Live<'_>,
@@ -61,7 +65,7 @@ pub(super) async fn catch_up<'a>(
             goal = goal.map(|goal| end.map_or(goal, |end| end.min(goal)));
         }
         match &mut history {
-            // Lists of groups that lack nothing are read only once.
+            // Refresh only the lists of groups that are not fully archived.
             Some(history) => {
                 let behind = states.iter().filter(|((pg, _), state)| state.scl > history.archived(*pg));
                 let behind: Vec<_> = behind.map(|((pg, _), _)| *pg).collect();
@@ -73,7 +77,7 @@ pub(super) async fn catch_up<'a>(
         let behind = states.iter().filter(|((pg, _), state)| state.scl > archived_of(*pg));
         let requests = behind.map(|((_, node), state)| (*node, Request::Archive { segment: state.segment }));
         let requests: Vec<_> = requests.collect();
-        // Following the chain reads runs, which is in vain while a group plainly lacks log.
+        // Following the record chain reads archive runs, so skip it while a group obviously lacks log.
         let lacks = |goal: Lsn| {
             states.iter().any(|((pg, _), state)| archived_of(*pg) < state.scl && state.scl <= goal.min(told))
         };
@@ -85,7 +89,7 @@ pub(super) async fn catch_up<'a>(
             return Ok(history);
         }
         nodes.ask(requests).await;
-        // Only log below the goal counts as progress: another group may be archived on and on.
+        // Only log below the goal counts as progress, because another group may keep archiving new log indefinitely.
         let reached = |pg: &PgInfo| archived_of(pg.pg).min(goal.unwrap_or(Lsn::ZERO));
         let progress = volume.pgs.iter().map(|pg| u128::from(reached(pg).0)).sum::<u128>();
         if progress > moved.1 {

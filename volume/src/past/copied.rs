@@ -1,4 +1,4 @@
-//! What a copy of a volume in another region reads of the archive: every page as of a point, and the log behind it.
+//! The archive reads of a follower in another region: all pages as of an LSN, and the log after it.
 
 use futures_util::StreamExt;
 use sextant_history::archive::{self, Archive, ArchiveError};
@@ -10,18 +10,18 @@ use tokio::sync::mpsc;
 use super::archived::READAHEAD;
 use crate::follow::Located;
 
-/// Pages that are read at once.
+/// The number of concurrent page reads.
 const AT_ONCE: usize = 32;
-/// Log that is taken at a time, in bytes.
+/// The amount of log read per call, in bytes.
 const LOG_BYTES: usize = 32 * 1024 * 1024;
 
 type Found = Result<(PageId, Page), VolumeHistoryError>;
 
-/// Every page that was written up to `point`, by its page LSN, from the first above `above` on. The channel ends behind the last one, or
-/// behind an error.
+/// Streams every page written up to `point`, in page LSN order, starting after `above`. The channel closes after the last page or
+/// after an error.
 ///
 /// # Errors
-/// When there is no thread to read with.
+/// If the reader thread cannot be started.
 pub fn pages_as_of(
     archive: String,
     of: (ClusterId, VolumeId),
@@ -34,7 +34,7 @@ pub fn pages_as_of(
         runtime.block_on(async {
             let read = async { read_pages(&archive::open(&archive)?, of, (point, above), &sender).await };
             if let Err(error) = read.await {
-                // Who wanted them has gone, if this fails.
+                // Sending fails only if the receiver was dropped.
                 let _ = sender.send(Err(error)).await;
             }
         });
@@ -42,10 +42,10 @@ pub fn pages_as_of(
     Ok(pages)
 }
 
-/// Sends what [`pages_as_of`] gives, on the caller's thread.
+/// Sends the same pages as [`pages_as_of`] to `sender`, on the caller's thread.
 ///
 /// # Errors
-/// When the archive does not give a page.
+/// If a page cannot be read from the archive.
 pub async fn read_pages(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
@@ -71,10 +71,10 @@ pub async fn read_pages(
     Ok(())
 }
 
-/// Whole mini-transactions behind `after`, in order; none while the next one is not archived.
+/// Returns complete mini-transactions after `after`, in order. The result is empty if the next one is not archived yet.
 ///
 /// # Errors
-/// [`VolumeHistoryError::LogGone`] when the archive does not reach back so far.
+/// [`VolumeHistoryError::LogGone`] if the archive no longer has the log after `after`.
 pub async fn log_behind(
     archive: String,
     of: (ClusterId, VolumeId),
@@ -91,10 +91,10 @@ pub async fn log_behind(
     found.map_err(|error| unread(error.to_string()))?
 }
 
-/// [`log_behind`] on the caller's thread.
+/// Like [`log_behind`], but runs on the caller's thread.
 ///
 /// # Errors
-/// As there.
+/// As for [`log_behind`].
 pub async fn read_log(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),

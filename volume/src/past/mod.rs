@@ -1,17 +1,17 @@
-//! Pages of the past, from an archive: what a branch has not written itself, and what sessions see that look back.
+//! Reads past page versions from an archive, for the pages that a branch has not written itself and for time-travel queries.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `archived` | a volume, read from its archive, and from its origin's where it needs that |
-//! | `copied` | what a copy of the volume in another region takes |
-//! | `point` | which point of which volume a name and a time mean |
-//! | `catch_up` | waits until the archive has what a volume has now |
-//! | `settle` | finds the durable point without opening the volume |
-//! | `nodes` | asks storage nodes for both |
-//! | `store` | a volume that stands still at a point: nothing can be written |
+//! | `archived` | reads a volume's pages from its archive and, where needed, its origin's |
+//! | `copied` | the archive reads of a follower in another region |
+//! | `point` | resolves a name and a time to a volume and an LSN |
+//! | `catch_up` | waits until the archive has a volume's current log |
+//! | `settle` | finds the VDL without opening the volume |
+//! | `nodes` | the storage node requests of `catch_up` and `settle` |
+//! | `store` | a read-only volume frozen at an LSN |
 //!
-//! The archive is read on a thread of its own, which is started when the first page is asked for. Reading unpacks chunks of log, and an
-//! archive may be slow: neither is for a thread that others wait for.
+//! The archive is read on a dedicated thread, started at the first page request. Decompressing log and waiting for a slow archive
+//! must not block a shared thread.
 
 mod archived;
 mod catch_up;
@@ -43,27 +43,27 @@ pub use point::{
 };
 pub use store::standing_still;
 
-/// How long a page may take. Others than the one that is missing are not held up.
+/// The timeout for reading one page. A slow page does not delay other pages.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Gives the archive that an origin names.
+/// A function that returns the archive with the given name.
 pub type Archives = Rc<dyn Fn(&str) -> Rc<dyn Archive>>;
 
-/// Somebody waits for a page.
+/// A pending request for an archived page.
 pub(super) struct Wanted {
     page: PageId,
     reply: oneshot::Sender<Result<Page, String>>,
 }
 
-/// Where the pages of the past are.
+/// The channel to the reader of archived pages.
 enum Pages {
-    /// In the archive. To the thread that reads it, once there is one.
+    /// The channel to a dedicated reader thread, once that is started.
     Archived(Mutex<Option<mpsc::UnboundedSender<Wanted>>>),
-    /// In the archive. To the task that reads it.
+    /// The channel to a reader task on the host.
     Beside(mpsc::UnboundedSender<Wanted>),
 }
 
-/// The pages of a volume as of a point.
+/// A reader for a volume's archived pages as of one LSN.
 pub struct Past {
     origin: Origin,
     geometry: Geometry,
@@ -77,13 +77,13 @@ impl std::fmt::Debug for Past {
 }
 
 impl Past {
-    /// Those of the volume that `origin` names, as of its point. Nothing is read yet.
+    /// Creates a reader for the volume and LSN that `origin` names. Nothing is read yet.
     #[must_use]
     pub fn new(origin: Origin, geometry: Geometry) -> Arc<Past> {
         Arc::new(Past { origin, geometry, pages: Pages::Archived(Mutex::default()) })
     }
 
-    /// The same, read by a task of `host` and without a time limit: in a simulator, which has no threads.
+    /// Like `new`, but reads in a task of `host` and without a timeout. This is for the simulator, which has no threads.
     #[must_use]
     pub fn beside(origin: Origin, geometry: Geometry, host: &Rc<dyn Host>, archives: &Archives) -> Arc<Past> {
         let (task, mut wanted) = mpsc::unbounded_channel();
@@ -96,29 +96,29 @@ impl Past {
         Arc::new(Past { origin, geometry, pages: Pages::Beside(task) })
     }
 
-    /// Those that a volume may have from its origin alone; `None` if it has every page itself.
+    /// Returns a reader for the pages that a branch has only in its origin, or `None` if the volume has all its pages.
     #[must_use]
     pub fn of_branch(volume: &VolumeInfo) -> Option<Arc<Past>> {
         let origin = volume.origin.clone().filter(|origin| origin.copying != Copying::Done)?;
         Some(Past::new(origin, volume.geometry))
     }
 
-    /// The point.
+    /// Returns the LSN as of which pages are read.
     #[must_use]
     pub fn point(&self) -> Lsn {
         self.origin.lsn
     }
 
-    /// Whether the volume that began there is to get all of these pages itself.
+    /// Whether the branch that started at this LSN is to copy all of these pages.
     #[must_use]
     pub fn is_copied(&self) -> bool {
         self.origin.copying == Copying::All
     }
 
-    /// The page, sealed; the zero page if it was never written up to the point.
+    /// Returns the page with a valid checksum, or the zero page if it had not been written by this LSN.
     ///
     /// # Errors
-    /// [`VolumeError::NoOrigin`] when the archive does not give it in time.
+    /// [`VolumeError::NoOrigin`] if the archive does not return the page in time.
     pub async fn page(&self, page: PageId) -> Result<Page, VolumeError> {
         let fail = |why: String| VolumeError::NoOrigin { page, archive: self.origin.archive.clone(), why };
         let (reply, answer) = oneshot::channel();
@@ -128,7 +128,7 @@ impl Past {
                 timeout(PATIENCE, answer).await
             }
             Pages::Beside(task) => {
-                // Without the task no answer comes, which says it.
+                // If the task has ended, the dropped reply channel reports the error.
                 let _ = task.send(Wanted { page, reply });
                 Ok(answer.await)
             }
@@ -150,7 +150,7 @@ impl Past {
             None => wanted,
             Some(running) => match running.send(wanted) {
                 Ok(()) => return Ok(()),
-                // It ended, and another one is tried.
+                // The thread has exited, so start another one.
                 Err(unsent) => unsent.0,
             },
         };
@@ -160,7 +160,7 @@ impl Past {
         std::thread::Builder::new()
             .name("past".to_owned())
             .spawn(move || runtime.block_on(archived::serve(origin, receiver)))?;
-        // The thread has the other end.
+        // This cannot fail, because the new thread owns the receiver.
         let _ = sender.send(wanted);
         *thread = Some(sender);
         Ok(())

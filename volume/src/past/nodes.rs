@@ -1,4 +1,4 @@
-//! Requests to the storage nodes of a volume by a process that is not its writer: one connection for each node, and many requests on it.
+//! Sends requests to a volume's storage nodes from a process that is not its writer, pipelined over one connection per node.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -13,7 +13,7 @@ use sextant_redo::{ClusterId, NodeId, PgId, VolumeId, frame};
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
 
-/// How long a node may take to connect, and for each answer.
+/// The timeout for connecting to a node, and for each reply.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// The states of a volume's copies.
@@ -36,7 +36,7 @@ impl Nodes {
         }
     }
 
-    /// The states of the copies on all nodes that answer.
+    /// Returns the states of the copies on all nodes that respond.
     pub(super) async fn states(&self) -> States {
         let answers = self.ask(self.addrs.keys().map(|node| (*node, Request::Status))).await;
         let of_node = |(node, reply)| match reply {
@@ -52,7 +52,7 @@ impl Nodes {
             .collect()
     }
 
-    /// Sends the requests and gives the replies that came, in no order.
+    /// Sends the requests and returns the replies that arrived, in no particular order.
     pub(super) async fn ask(
         &self,
         requests: impl IntoIterator<Item = (NodeId, Request)>,

@@ -1,6 +1,8 @@
-//! Which point of which volume a name and a time mean, through rewinds, clones and restores. Commands and `sextant.as_of` both ask here.
+//! Resolves a volume name and a time to a volume and an LSN, across rewinds, clones and restores. Both commands and
+//! `sextant.as_of` use it.
 //!
-//! What must hold: a point has every commit that was acknowledged before [`Located::time`], and none that began after it.
+//! Invariant: the resulting point includes every commit that was acknowledged before [`Located::time`], and none that began after
+//! it.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -15,60 +17,60 @@ use sextant_redo::{ClusterId, Lsn, Origin, VolumeId};
 
 use super::catch_up::{Live, catch_up};
 
-/// A time that lies so little in the future is waited for: two clocks differ.
+/// The tolerated clock skew: a time up to this far in the future is waited for instead of rejected.
 const SKEW: Duration = Duration::from_secs(2);
-/// Origins that are followed at most, so that damaged descriptions cannot make a loop.
+/// The maximum number of origins to follow, so that corrupt descriptions cannot cause an endless loop.
 const ORIGINS_MAX: usize = 10_000;
 
 type Of = (ClusterId, VolumeId);
 
-/// Why there is no such point. Nothing was changed.
+/// The reason why a point in time cannot be resolved. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PointError {
-    /// The archive does not have it, or does not answer.
+    /// The archive does not have the point, or does not respond.
     #[error(transparent)]
     History(#[from] VolumeHistoryError),
-    /// The metadata service does not answer.
+    /// The metadata service does not respond.
     #[error(transparent)]
     Meta(#[from] MetaError),
-    /// The time has not come yet.
+    /// The requested time is in the future.
     #[error("that time is {} s in the future. Commands take a time without an offset as UTC", .ahead.as_secs())]
     Future {
-        /// By how much.
+        /// How far in the future the time is.
         ahead: Duration,
     },
-    /// Several volumes may be meant.
+    /// The name matches several volumes.
     #[error("\"{name}\" may mean several volumes of the archive. Name one by its ID, with --cluster if they are of several clusters: {}", .candidates.join("; "))]
     Ambiguous {
-        /// As it was given.
+        /// The requested name.
         name: String,
-        /// A description of each.
+        /// A description of each matching volume.
         candidates: Vec<String>,
     },
     /// The volume has no log and no origin.
     #[error("volume \"{name}\" has no history: no engine has written to it")]
     Unwritten {
-        /// The volume.
+        /// The volume's name.
         name: String,
     },
-    /// It cannot be known what the volume has.
+    /// Too few copies respond to determine the volume's latest commits.
     #[error(
         "too few copies of volume \"{name}\" answer to know its newest commits: see `sextant health`. `sextant restore` takes what the archive has"
     )]
     NoQuorum {
-        /// The volume.
+        /// The volume's name.
         name: String,
     },
-    /// The archive stands still.
+    /// Archiving is not making progress.
     #[error(
         "the storage nodes do not archive the newest log of volume \"{name}\": the archive stands at LSN {archived}. Is it the \
          `archive` of their configuration? `sextant health` says what keeps them. An earlier time can still be had"
     )]
     Behind {
-        /// The volume.
+        /// The volume's name.
         name: String,
-        /// How far it is.
+        /// The last archived LSN.
         archived: Lsn,
     },
 }
@@ -86,7 +88,7 @@ impl From<DocumentError> for PointError {
 }
 
 impl PointError {
-    /// The error for a name that may mean each of these volumes.
+    /// Returns the error for a name that matches all of `candidates`.
     #[must_use]
     pub fn ambiguous(name: &str, candidates: &[&Entry]) -> PointError {
         let describe = |entry: &&Entry| {
@@ -108,26 +110,26 @@ impl PointError {
 /// A point in a volume's history.
 #[derive(Debug, Clone)]
 pub struct Located {
-    /// The archive that has it.
+    /// The archive that contains the point.
     pub archive: String,
-    /// The volume whose log it is in. That may be an origin of the one that was asked for.
+    /// The cluster and volume whose log contains the point. This may be an origin of the requested volume.
     pub of: Of,
-    /// The description of that volume.
+    /// The description of the volume in `of`.
     pub about: About,
-    /// The point.
+    /// The point's LSN.
     pub lsn: Lsn,
-    /// A time (Unix time in microseconds) at which the data was so. It is the one asked for, unless the archive ends earlier or the volume
-    /// did not exist yet. `None` for the present, and if the archive has no times.
+    /// A Unix time in microseconds at which the data had this state. It is the requested time, unless the archive ends earlier or
+    /// the volume did not exist yet. It is `None` for the present, or if the archive has no timestamps.
     pub time: Option<u64>,
 }
 
-/// Unix time in microseconds.
+/// Returns the current Unix time in microseconds.
 #[must_use]
 pub fn now_micros() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_micros() as u64)
 }
 
-/// Returns once a time has passed.
+/// Waits until the Unix time `micros` has passed.
 ///
 /// # Errors
 /// [`PointError::Future`] if that would take more than two seconds.
@@ -140,7 +142,7 @@ pub async fn wait_for(micros: u64) -> Result<(), PointError> {
     Ok(())
 }
 
-/// The point of a live volume now, or of the volume that had its name at a time.
+/// Returns the current point of a live volume or, with `at`, the point of the volume that had its name at that time.
 ///
 /// # Errors
 /// See [`PointError`].
@@ -154,7 +156,7 @@ pub async fn locate_live(
     if let Some(at) = at {
         let catalog = Catalog::read(&archive::open(address)?, Some(of.0)).await?;
         match catalog.predecessor(of, &volume.name, at) {
-            // Older builds did not record names. The volume's own line is meant if it has that very time.
+            // Older versions did not record names. Prefer the volume's own lineage if it covers exactly that time.
             Err(Unresolved::Ambiguous(all)) => {
                 let own = locate(address, of, Some(at), Some(live)).await?;
                 return if own.time == Some(at) {
@@ -169,8 +171,8 @@ pub async fn locate_live(
     locate(address, of, at, Some(live)).await
 }
 
-/// The point of a volume at a time; without one, its newest point. If the volume is in a `live` cluster, what the archive lacks of that
-/// time is archived first.
+/// Returns a volume's point at time `at`, or its newest point if `at` is `None`. If the volume is in the `live` cluster, any
+/// missing log up to that time is archived first.
 ///
 /// # Errors
 /// See [`PointError`].
@@ -218,7 +220,7 @@ pub async fn locate(
     in_origin(address, origin, at.filter(|_| !existed), (existed && is_complete).then_some(at)).await
 }
 
-/// `None` if the archive has no log of the volume.
+/// Opens a volume's history, or returns `None` if the archive has no log for it.
 pub(super) async fn open_history(
     archive: &dyn Archive,
     of: Of,
@@ -240,7 +242,7 @@ async fn position_in(
     }
 }
 
-/// The point at which a branch began, or with `at` an earlier one in the line of its origins.
+/// Returns the point at which a branch started or, with `at`, an earlier point in its chain of origins.
 async fn in_origin(
     address: &str,
     mut origin: Origin,
@@ -250,7 +252,7 @@ async fn in_origin(
     let mut address = address.to_owned();
     for _ in 0..ORIGINS_MAX {
         let of = (origin.cluster, origin.volume);
-        // An archive may have moved since the branch was made.
+        // The archive may have moved since the branch was created.
         if read_entry(&archive::open(&address)?, of).await?.is_none() {
             address = origin.archive;
         }
@@ -270,7 +272,8 @@ async fn in_origin(
         .into())
 }
 
-/// Makes sure that all pages can be had as of a point. Without a `time` that is known to be true, the archive says it.
+/// Checks that all pages can be read as of a point, and returns that point. If `time` is `None`, its time is looked up in the
+/// archive.
 async fn checked(
     history: &VolumeHistory<'_>,
     address: &str,
@@ -285,7 +288,7 @@ async fn checked(
     Ok(Located { archive: address.to_owned(), of, about: history.about().clone(), lsn, time })
 }
 
-/// [`locate_live`] for an engine, on a thread that may wait. If the metadata service does not answer, the archive alone is asked.
+/// Runs [`locate_live`] for an engine, on a blocking thread. If the metadata service does not respond, it uses only the archive.
 ///
 /// # Errors
 /// See [`PointError`].
@@ -314,7 +317,7 @@ pub async fn point_at(
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.map(|runtime| runtime.block_on(find()))
     };
-    // Without a thread or a runtime to read it with.
+    // The error for a failure to start the thread or runtime.
     let unread = |why: String| ArchiveError::Unclear { object: address.clone(), why };
     let looked = tokio::task::spawn_blocking(look).await.map_err(|error| unread(error.to_string()))?;
     looked.map_err(|error| unread(error.to_string()))?

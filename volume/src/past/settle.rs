@@ -1,12 +1,13 @@
-//! Finds out how far a volume's log is durable, and tells its copies, without opening the volume.
+//! Determines a volume's VDL and reports it to the copies, without opening the volume.
 //!
-//! Storage nodes archive only log that they were told is durable. A writer tells them several times a second; one that has died or
-//! stalls does not. Opening the volume would settle it, but would also fence a writer that only stalls.
+//! Storage nodes archive only log that they know to be durable. A writer reports the VDL several times a second, but a dead or
+//! stalled one does not. Opening the volume would determine the VDL, but would also fence a writer that is only stalled.
 //!
-//! What must hold:
-//! - only copies count that have the newest epoch and its truncation range, so that they agree on what is void;
-//! - a point is called durable only if a write quorum of each group has every record up to it. Any later opening then keeps it;
-//! - no epoch, truncation list or read floor is changed, so a writer notices nothing.
+//! Invariants:
+//! - only copies with the newest epoch and its truncation range are counted, so that they agree on which log is truncated;
+//! - an LSN is reported as durable only if a write quorum of each group has every record up to it, so any later opening preserves
+//!   it;
+//! - no epoch, truncation list or minimum read point is changed, so a writer is unaffected.
 
 use sextant_meta::{PgInfo, VolumeInfo};
 use sextant_redo::points::{GroupLog, points};
@@ -16,18 +17,18 @@ use sextant_redo::{Lsn, NodeId, RecordLinks, VolumeEpoch};
 use super::nodes::{Nodes, States};
 use crate::quorum::{MemberSet, QuorumSet};
 
-/// Links that are asked for at a time.
+/// The number of record links per request.
 const CHAIN_RECORDS: u32 = 16_384;
 
-/// The copies of a group that count.
+/// The copies of a group that count toward its quorums.
 pub(super) struct Copies<'s> {
-    /// By the members' places.
+    /// Each member's node and state, indexed by position in the group.
     states: Vec<Option<(NodeId, &'s SegmentState)>>,
     quorums: QuorumSet,
 }
 
 impl<'s> Copies<'s> {
-    /// Those that answered. With an `epoch`, only those that have it and its truncation range.
+    /// Collects the copies that responded. With an `epoch`, includes only those that have that epoch and its truncation range.
     pub(super) fn of(pg: &PgInfo, states: &'s States, epoch: Option<VolumeEpoch>) -> Copies<'s> {
         let counts = |state: &&SegmentState| {
             let cleared = state.truncations.last().map(|range| range.epoch);
@@ -46,7 +47,7 @@ impl<'s> Copies<'s> {
         }
     }
 
-    /// True when every acknowledged record of the group is on one of them.
+    /// Whether the copies form a read quorum, so that together they have every acknowledged record of the group.
     pub(super) fn are_read_quorum(&self) -> bool {
         self.quorums
             .read
@@ -57,7 +58,7 @@ impl<'s> Copies<'s> {
         self.states.iter().flatten().copied()
     }
 
-    /// Up to here a write quorum has the group's log.
+    /// Returns the LSN up to which a write quorum has the group's log.
     fn complete(&self) -> Lsn {
         let scls: Vec<Lsn> =
             self.states.iter().map(|copy| copy.map_or(Lsn::ZERO, |(_, state)| state.scl)).collect();
@@ -65,7 +66,7 @@ impl<'s> Copies<'s> {
     }
 }
 
-/// Tells the copies what is durable. Returns a point above which no commit was acknowledged, or `None` if too few copies answer.
+/// Sends the VDL to the copies. Returns an LSN above which no commit was acknowledged, or `None` if too few copies respond.
 pub(super) async fn settle(nodes: &Nodes, volume: &VolumeInfo, states: &States) -> Option<Lsn> {
     let epoch = states.values().map(|state| state.epochs.volume).max()?;
     let is_created = |pg: &&PgInfo| {
@@ -94,7 +95,7 @@ pub(super) async fn settle(nodes: &Nodes, volume: &VolumeInfo, states: &States) 
     Some(points(told, &anywhere).vdl)
 }
 
-/// The links of a copy's records above `after`, up to its SCL.
+/// Reads the links of a copy's records above `after`, up to its SCL.
 async fn read_chain(
     nodes: &Nodes,
     (node, state): (NodeId, &SegmentState),

@@ -1,4 +1,4 @@
-//! A volume that stands still at a point of its past.
+//! A read-only volume frozen at a past LSN.
 
 use std::sync::Arc;
 
@@ -6,8 +6,8 @@ use super::Past;
 use crate::LogStore;
 use crate::follow::{PageSource, ReplicaStore};
 
-/// What a database as of a point lies on. It is a replica's store to which no log ever comes: nothing can be written, snapshots see what
-/// was committed at the point, and what was under way then never happened.
+/// Returns the store for a database as of a past LSN. It is a replica's store that never receives log: it is read-only, snapshots
+/// see what was committed at that LSN, and transactions then in progress are invisible.
 #[must_use]
 pub fn standing_still(past: Arc<Past>) -> Arc<dyn LogStore> {
     let point = past.point();

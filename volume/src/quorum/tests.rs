@@ -1,4 +1,4 @@
-//! Quorums by the papers' examples, and every pair of quorums that must meet.
+//! Tests quorums with the papers' examples, and checks every pair of quorums that must intersect.
 
 use proptest::prelude::*;
 use sextant_redo::Segments;
@@ -11,12 +11,12 @@ fn at_least(needed: usize, members: impl IntoIterator<Item = usize>) -> Quorum {
 
 const BOTH: [Segments; 2] = [Segments::Full, Segments::FullTail];
 
-/// Seats 0 to 5 of six full segments; of each whether it is being replaced, and by which member.
+/// Returns seats 0 to 5 with full segments. `successors` lists the seats being replaced and their new members.
 fn seats(successors: &[(usize, usize)]) -> Vec<Seat> {
     seats_of(Segments::Full, successors)
 }
 
-/// The same of either mix; two in a row share a zone, and of full segments and tails the even ones are full.
+/// Like `seats`, with the given mix of segment kinds. Adjacent pairs share a zone, and with tails the even seats are full.
 pub(crate) fn seats_of(segments: Segments, successors: &[(usize, usize)]) -> Vec<Seat> {
     let successor = |seat: usize| successors.iter().find(|(old, _)| *old == seat).map(|(_, new)| *new);
     let kind = |seat: usize| match segments {
@@ -30,7 +30,7 @@ fn set(members: impl IntoIterator<Item = usize>) -> MemberSet {
     members.into_iter().collect()
 }
 
-/// No two disjoint sets satisfy them. Both are monotone, so it is enough to look at each set and all the others.
+/// Whether no two disjoint sets satisfy `a` and `b`. Both are monotone, so it suffices to test each set against its complement.
 pub(crate) fn meet(a: &Quorum, b: &Quorum) -> bool {
     let all = a.members().0 | b.members().0;
     let mut set = all;
@@ -71,8 +71,8 @@ fn a_read_of_either_choice_would_miss_what_the_epoch_before_wrote() {
     assert!(!meet(&either, &QuorumSet::four_of_six().write));
 }
 
-/// Whichever members are healthy, four of them are enough, and three to read (with a full one among them), as long as no
-/// more than two are replaced.
+/// While at most two members are being replaced, any four of the others suffice to write, and any three (including a full one) to
+/// read.
 #[test]
 fn those_who_are_not_replaced_are_enough() {
     for segments in BOTH {
@@ -88,7 +88,7 @@ fn those_who_are_not_replaced_are_enough() {
     }
 }
 
-/// Every step that there is: begin, finish and revert, alone and while another replacement is under way.
+/// Covers every step (begin, finish and revert), both alone and during another replacement.
 #[test]
 fn quorums_of_neighbouring_epochs_meet() {
     for segments in BOTH {
@@ -127,7 +127,7 @@ fn a_group_without_change_has_the_plain_quorums() {
     assert_eq!(plain.and(&plain), plain);
 }
 
-/// P18 section 4.2, word by word, for each of the 64 sets of members.
+/// Checks the rules of P18 section 4.2 for each of the 64 member sets.
 #[test]
 fn full_and_tail_segments() {
     let QuorumSet { write, read } = QuorumSet::of_seats(&seats_of(Segments::FullTail, &[]));
@@ -141,7 +141,7 @@ fn full_and_tail_segments() {
     assert_eq!(write.size(), 3);
 }
 
-/// What a volume of tails still promises: a zone may be lost and it is written, another node as well and it is read.
+/// With or without tails, a volume stays writable after losing a zone, and readable after losing one more node.
 #[test]
 fn a_zone_and_one_more_may_be_lost() {
     for segments in BOTH {
@@ -156,7 +156,7 @@ fn a_zone_and_one_more_may_be_lost() {
     }
 }
 
-/// Why a tail counts less than a full segment: three tails and a full one wrote, three others would not know it.
+/// Shows why a tail counts less than a full segment: a read quorum could otherwise miss a write.
 #[test]
 fn tails_that_count_as_full_would_miss_writes() {
     let QuorumSet { write, read } = QuorumSet::of_seats(&seats_of(Segments::FullTail, &[]));
@@ -197,9 +197,9 @@ proptest! {
         }
     }
 
-    /// A writer that is about to be fenced may be told of any number of steps more than its successor knew when it
-    /// opened, except one: a replacement that was begun after that is not finished, since only the current writer says
-    /// that a member is hydrated. Their quorums meet.
+    /// A writer that is about to be fenced may know any number of membership steps that its successor did not know at its opening.
+    /// The exception is finishing a replacement that began after that opening, because only the current writer reports a member as
+    /// hydrated. The two writers' quorums must intersect.
     #[test]
     fn an_opener_meets_a_writer_that_knows_newer_steps(
         began in proptest::collection::btree_set(0usize..6, 0..3),

@@ -1,29 +1,28 @@
-//! Opening a volume as a pure state machine: [`Recovery::actions`] says what to ask of which segment,
-//! [`Recovery::on`] takes the answers (P18 section 2.4). No clock, socket or randomness; the driver repeats what fails.
+//! Volume recovery (opening) as a pure state machine (P18 section 2.4). [`Recovery::actions`] returns the requests to send to
+//! segments, and [`Recovery::on`] takes their results. It uses no clock, socket or randomness, and the driver retries failures.
 //!
-//! 1. **Open**: record the new volume epoch at every segment that can be reached. From a write quorum of a group on, no
-//!    older writer can complete anything there.
-//! 2. **Align**: give those segments the newest list of truncation ranges that any of them knows, so that none counts
-//!    records that an earlier opening declared void.
-//! 3. **Chain**: read the record links above the highest VDL that any segment heard of from each group's most complete
-//!    segment; compute VCL, VDL and each group's last record.
-//!    Each time the list has grown by some ranges, ask all segments which of them void nothing in their log any more, and wait a
-//!    moment for the answers.
-//! 4. **Finish**: give segments the list with the own range at its end, and bring those that lag up to their group's
-//!    last record, until a write quorum of every group has both. Records that only one copy had may be kept or lost: no
-//!    client was told that they are durable. Once an opening is through, what it kept is durable.
+//! 1. **Open**: record the new volume epoch on every reachable segment. Once a write quorum of a group has it, no older writer can
+//!    complete a write there.
+//! 2. **Align**: send those segments the newest truncation list that any of them has, so that none counts records that an earlier
+//!    opening truncated.
+//! 3. **Chain**: from each group's most complete segment, read the record links above the highest VDL that any segment has
+//!    received. Compute the VCL, the VDL and each group's last record. Whenever the list has grown by several ranges, also ask all
+//!    segments which ranges no longer cover any of their log, and wait briefly for the replies.
+//! 4. **Finish**: send segments the list with this opening's range appended, and bring lagging segments up to their group's last
+//!    record, until a write quorum of every group has both. Records that only one copy had may be kept or lost, because they were
+//!    never acknowledged. Once an opening completes, everything that it kept is durable.
 //!
-//! What must hold:
-//! - A range is decided once per epoch: when it is, nothing is computed again. If the only segment with some record
-//!   dies then, the driver opens again under another epoch ([`Recovery::stuck`]).
-//! - Only the VDLs in batch headers are known to be durable; the start of a range is not, its opening may have died
-//!   before it had copied what it meant to keep.
-//! - The newest list of ranges is *the* list: an older range that is missing in it belongs to an opening that never
-//!   completed, and what it would void may have been kept since, or it was forgotten. A segment that has such a range must
-//!   forget it: a list replaces, it is not added.
-//! - A range is forgotten only when *every* member of *every* group has said, under this epoch and with this list, that it voids
-//!   nothing in its log: then all older writers are fenced everywhere, and no copy has anything left that it could bring back.
-//!   The own range ends behind all others, forgotten ones too, so no LSN is used twice.
+//! Invariants:
+//! - A range is decided once per epoch and never recomputed. If the only segment with some record dies after that, the driver
+//!   reopens under another epoch ([`Recovery::stuck`]).
+//! - Only the VDLs in batch headers are known to be durable. The start of a range is not, because its opening may have died before
+//!   copying the log that it meant to keep.
+//! - The newest truncation list is authoritative. An older range that it lacks was either forgotten, or belongs to an opening that
+//!   never completed and covers log that may have been kept since. A segment must drop such a range, so a new list replaces the
+//!   old one instead of being merged.
+//! - A range is forgotten only when *every* member of *every* group has reported, under this epoch and with this list, that it
+//!   covers none of its log. All older writers are then fenced everywhere, and no copy can bring truncated log back. This
+//!   opening's range ends after all others, including forgotten ones, so no LSN is used twice.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -39,46 +38,46 @@ use sextant_redo::{Lsn, RecordLinks, TruncationRange, VolumeEpoch};
 use crate::quorum::{MemberSet, QuorumSet};
 pub use sextant_redo::points::{GroupLog, Points, points};
 
-/// A segment: index of its group, index in the group's members.
+/// Identifies a segment by its group index and member index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Place {
-    /// Group.
+    /// The index of the protection group.
     pub group: usize,
-    /// Member.
+    /// The index of the member within the group.
     pub member: usize,
 }
 
-/// What to ask of a segment. Each gets at most one at a time.
+/// A request that recovery needs sent to a segment. Each segment has at most one outstanding.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Action {
     /// Create the segment if it never existed, then record the epoch. Answer: [`Event::State`].
     Open(Place),
     /// Record these ranges. Answer: [`Event::State`].
     Truncate(Place, Vec<TruncationRange>),
-    /// Ask which of the segment's truncation ranges void nothing in its log. Answer: [`Event::Obsolete`].
+    /// Ask which of the segment's truncation ranges cover none of its log. Answer: [`Event::Obsolete`].
     AskObsolete(Place),
     /// Read record links above `after`. Answer: [`Event::Chain`].
     ReadChain {
-        /// The segment that is asked.
+        /// The segment to read from.
         from: Place,
-        /// Above what.
+        /// The LSN above which to read.
         after: Lsn,
     },
     /// Copy log in `(after, up_to]`. Answer: [`Event::Copied`].
     Copy {
-        /// The segment to copy from; it has all of it.
+        /// The segment to copy from, which has the whole range.
         from: Place,
         /// The segment to copy to.
         to: Place,
-        /// Above what.
+        /// The exclusive start of the range.
         after: Lsn,
-        /// To where.
+        /// The inclusive end of the range.
         up_to: Lsn,
     },
 }
 
 impl Action {
-    /// The segment that it occupies.
+    /// Returns the segment that is busy while the action runs.
     #[must_use]
     pub fn place(&self) -> Place {
         match self {
@@ -89,34 +88,34 @@ impl Action {
     }
 }
 
-/// What came of an action.
+/// The result of an action.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
     /// The segment's state.
     State(Place, SegmentState),
-    /// Epochs of the truncation ranges that the segment does not need.
+    /// The epochs of the truncation ranges that the segment no longer needs.
     Obsolete(Place, Vec<VolumeEpoch>),
-    /// Record links.
+    /// Record links that were read from a segment.
     Chain {
-        /// The segment that is asked.
+        /// The segment that was read.
         from: Place,
-        /// As asked: an answer to an older question is none to the current one.
+        /// The request's `after`, used to ignore replies to older requests.
         after: Lsn,
-        /// In chain order.
+        /// The links, in chain order.
         links: Vec<RecordLinks>,
-        /// True when the chain ends here.
+        /// Whether the chain ends with these links.
         complete: bool,
     },
-    /// The segment is complete to there now.
+    /// Log was copied to a segment.
     Copied {
-        /// Which.
+        /// The target segment.
         to: Place,
-        /// Its SCL.
+        /// The target's new SCL.
         scl: Lsn,
     },
-    /// It did not work: the segment starts again with [`Action::Open`].
+    /// The action failed, so the segment starts over with [`Action::Open`].
     Failed(Place),
-    /// A copy from it did not work: it may be gone, so it is asked again before it counts.
+    /// Copying from this segment failed. It may be down, so it must be reopened before it counts again.
     Suspect(Place),
 }
 
@@ -131,78 +130,79 @@ enum Stage {
 #[derive(Default)]
 struct Member {
     state: Option<SegmentState>,
-    /// Epochs of the truncation ranges that void nothing in its log, once it was asked.
+    /// The epochs of the truncation ranges that cover none of this member's log, once it has reported them.
     obsolete: Option<Vec<VolumeEpoch>>,
     busy: bool,
-    /// How often its log was to be read, and could not be.
+    /// The number of failed attempts to read this member's log.
     unread: u32,
 }
 
 struct Group {
     quorums: QuorumSet,
     members: Vec<Member>,
-    /// The most complete segment, whose log is taken.
+    /// The most complete segment, whose log is used.
     source: usize,
     log: GroupLog,
     read: bool,
-    /// Its last record at or below the VDL, once known.
+    /// The group's last record at or below the VDL, once known.
     last: Lsn,
 }
 
-/// What an opening found and made durable.
+/// The log positions and truncation ranges that a completed opening made durable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
-    /// VCL, VDL, each group's last record.
+    /// The VCL, the VDL and each group's last record.
     pub points: Points,
-    /// All ranges, the own one last.
+    /// All truncation ranges, ending with this opening's.
     pub ranges: Vec<TruncationRange>,
 }
 
 impl Outcome {
-    /// The own range ends here; new LSNs start above.
+    /// Returns the end of this opening's truncation range, above which new LSNs start.
     #[must_use]
     pub fn base(&self) -> Lsn {
         self.ranges.last().map_or(self.points.vdl, |r| r.to)
     }
 }
 
-/// Rules of the protocol that the answers break: damage that must not be hidden.
+/// A protocol violation in the segments' replies, which indicates corruption that must not be hidden.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RecoveryError {
-    /// Two different lists end with the range of one epoch.
+    /// Two different truncation lists end with a range of the same epoch.
     #[error("segments have different truncation ranges from one opening: {a:?} and {b:?}")]
     Conflict {
-        /// One list.
+        /// The first truncation list.
         a: Vec<TruncationRange>,
-        /// The other.
+        /// The conflicting truncation list.
         b: Vec<TruncationRange>,
     },
 }
 
-/// See the module.
+/// The state machine that recovers a volume when it is opened for writing.
 pub struct Recovery {
     epoch: VolumeEpoch,
     lal: u64,
     ranges_few: usize,
-    /// Nothing is forgotten in this opening.
+    /// Whether this opening has given up on forgetting ranges.
     keeps_ranges: bool,
     stage: Stage,
     groups: Vec<Group>,
-    /// What every segment should know now.
+    /// The truncation list that every segment should have at this stage.
     ranges: Vec<TruncationRange>,
     low: Lsn,
-    /// All log lies above.
+    /// The LSN above which the volume's own log lies.
     begins: Lsn,
-    /// The own range ends above.
+    /// The LSN that this opening's truncation range must extend beyond.
     reach: Lsn,
     points: Points,
-    /// Groups that have not done what the stage needs. With this and the next sets, an answer costs the same however many groups there are.
+    /// The groups that have not completed the current stage. This and the following sets make the cost of an event independent of
+    /// the number of groups.
     pending: BTreeSet<usize>,
-    /// Groups for which there may be an action.
+    /// The groups that may have a new action.
     changed: BTreeSet<usize>,
-    /// Groups with a member that has not said which ranges are obsolete.
+    /// The groups with a member that has not reported its obsolete ranges.
     unasked: BTreeSet<usize>,
-    /// See [`Recovery::stuck`].
+    /// The groups in which no reachable segment has the chosen records; see [`Recovery::stuck`].
     lost: BTreeSet<usize>,
 }
 
@@ -220,8 +220,8 @@ impl Event {
 }
 
 impl Recovery {
-    /// Opens under `epoch` a volume whose writers keep the LSN allocation limit `lal`. Looks for obsolete truncation ranges each
-    /// time there are `ranges_few` more. One entry a group: quorums and number of members.
+    /// Starts the recovery under `epoch` of a volume whose writers respect the LSN allocation limit `lal`. It looks for obsolete
+    /// truncation ranges whenever their number is a multiple of `ranges_few`. `groups` has each group's quorums and member count.
     #[must_use]
     pub fn new(epoch: VolumeEpoch, lal: u64, ranges_few: usize, groups: Vec<(QuorumSet, usize)>) -> Recovery {
         let group = |(quorums, members): (QuorumSet, usize)| Group {
@@ -254,20 +254,20 @@ impl Recovery {
         recovery
     }
 
-    /// The same for a branch, whose log begins above a point of its origin. Everything up to there is durable elsewhere.
+    /// Configures the recovery of a branch, whose log starts above `begins`. Everything up to that LSN is durable in its origin.
     #[must_use]
     pub fn above(self, begins: Lsn) -> Recovery {
         Recovery { begins, ..self }
     }
 
-    /// The same for a copy of another volume, whose log goes on at an LSN that may lie far above: the own range covers that, for what
-    /// this writer sends there has to be void for the next one.
+    /// Configures the recovery of a follower volume, whose log may continue at the much higher LSN `reach`. This opening's range
+    /// must cover that, so that the next opening can truncate what this writer sends there.
     #[must_use]
     pub fn reaching(self, reach: Lsn) -> Recovery {
         Recovery { reach, ..self }
     }
 
-    /// Takes an answer. An error ends the opening.
+    /// Handles the result of an action. An error ends the opening.
     pub fn on(&mut self, event: Event) -> Result<(), RecoveryError> {
         let (index, stage) = (event.group(), self.stage);
         match event {
@@ -306,13 +306,13 @@ impl Recovery {
         Ok(())
     }
 
-    /// Begins a stage, or begins it again with other ranges.
+    /// Enters a stage, or restarts it with a different truncation list.
     fn enter(&mut self, stage: Stage) {
         self.stage = stage;
         (0..self.groups.len()).for_each(|index| self.review(index));
     }
 
-    /// Notes where a group stands after a change.
+    /// Updates the per-stage sets after a change in group `index`.
     fn review(&mut self, index: usize) {
         let group = &self.groups[index];
         let is_aligned = || group.quorums.write.met(group.who(|s| s.truncations == self.ranges));
@@ -339,8 +339,8 @@ impl Recovery {
         self.changed.insert(index);
     }
 
-    /// Whether a change in this group may have changed which list is the newest: it has a newer or contradicting one, or no segment
-    /// has the list any more.
+    /// Whether a change in this group may have changed which truncation list is the newest: the group has a newer or conflicting
+    /// list, or no segment has the current one any more.
     fn may_change_ranges(&self, index: usize) -> bool {
         let epoch = |list: &[TruncationRange]| list.last().map(|range| range.epoch);
         let is_news =
@@ -351,7 +351,7 @@ impl Recovery {
         !self.groups[index].who(is_news).is_empty() || !is_known
     }
 
-    /// How much is left to do. It falls while the opening makes progress, and rises when segments fail.
+    /// Returns a measure of the remaining work. It falls as the opening progresses, and rises when segments fail.
     #[must_use]
     pub fn remaining(&self) -> usize {
         (Stage::Done as usize - self.stage as usize) * (self.groups.len() + 1) + self.pending.len()
@@ -401,7 +401,7 @@ impl Recovery {
             }
             let own = self.own_range();
             let obsolete = self.obsolete_everywhere();
-            // What an older range inside it voids, it voids too: openings without a write in between add nothing.
+            // Drop older ranges that lie inside the new one, so that openings without writes in between do not grow the list.
             self.ranges.retain(|r| (r.from < own.from || r.to > own.to) && !obsolete.contains(&r.epoch));
             self.ranges.push(own);
             self.enter(Stage::Finish);
@@ -411,27 +411,27 @@ impl Recovery {
         }
     }
 
-    /// True when it is time to ask which ranges are obsolete.
+    /// Whether this opening should ask which ranges are obsolete.
     fn asks_for_obsolete(&self) -> bool {
         let count = self.ranges.len();
         self.stage == Stage::Chain && !self.keeps_ranges && count > 0 && count.is_multiple_of(self.ranges_few)
     }
 
-    /// True while the opening waits for nothing but members that have not said which ranges are obsolete. One of them may be away
-    /// for long, so this is to be ended soon, by [`Recovery::keep_ranges`].
+    /// Whether the opening waits only for members to report their obsolete ranges. A member may be down for a long time, so the
+    /// caller should soon end the wait with [`Recovery::keep_ranges`].
     #[must_use]
     pub fn waits_for_obsolete(&self) -> bool {
         self.asks_for_obsolete() && self.pending.is_empty() && !self.unasked.is_empty()
     }
 
-    /// Goes on without them: no range is forgotten this time.
+    /// Stops waiting for obsolete range reports. No range is forgotten in this opening.
     pub fn keep_ranges(&mut self) -> Result<(), RecoveryError> {
         self.keeps_ranges = true;
         self.advance();
         Ok(())
     }
 
-    /// Epochs of the ranges that no member of any group needs; none when only one of them has not said so.
+    /// Returns the epochs of the ranges that no member of any group needs. The result is empty if any member has not reported.
     fn obsolete_everywhere(&self) -> BTreeSet<VolumeEpoch> {
         let mut obsolete: BTreeSet<VolumeEpoch> = self.ranges.iter().map(|range| range.epoch).collect();
         for group in &self.groups {
@@ -446,13 +446,14 @@ impl Recovery {
         obsolete
     }
 
-    /// The members that have the group's log up to the VDL. A segment that lacks a range may count records that are void.
+    /// Returns the members that have the group's log up to the VDL and the current truncation list. A segment that lacks a range
+    /// might be counting truncated records.
     fn holders(&self, group: &Group) -> MemberSet {
         group.who(|s| s.scl >= group.last && s.truncations == self.ranges)
     }
 
-    /// The list of the newest opening that truncated anything. It was made from a write quorum, so every range that is
-    /// missing in it belongs to an opening that never completed.
+    /// Returns the truncation list of the newest opening that truncated anything. That list was built from a write quorum, so any
+    /// range missing from it belongs to an opening that never completed.
     fn known_ranges(&self) -> Result<Vec<TruncationRange>, RecoveryError> {
         let mut newest: &[TruncationRange] = &[];
         let states = self.groups.iter().flat_map(|g| &g.members).filter_map(|m| m.state.as_ref());
@@ -488,7 +489,7 @@ impl Recovery {
         TruncationRange { epoch: self.epoch, from, to: base.advance(self.lal) }
     }
 
-    /// What to ask now. Each action is handed out once.
+    /// Returns the actions to start now. Each action is returned once.
     pub fn actions(&mut self) -> Vec<Action> {
         if self.stage == Stage::Done {
             return Vec::new();
@@ -531,7 +532,7 @@ impl Recovery {
                 if state.scl >= up_to {
                     return None;
                 }
-                // One whose log reaches back, if there is one: full segments free log that tails still keep.
+                // Prefer a source whose log reaches back far enough: full segments free log that tails still retain.
                 let holders = self.holders(group);
                 let reaches = |holder: &usize| {
                     let known = group.members[*holder].state.as_ref();
@@ -545,27 +546,27 @@ impl Recovery {
         }
     }
 
-    /// The result, once everything is durable.
+    /// Returns the result, once everything is durable.
     #[must_use]
     pub fn outcome(&self) -> Option<Outcome> {
         (self.stage == Stage::Done)
             .then(|| Outcome { points: self.points.clone(), ranges: self.ranges.clone() })
     }
 
-    /// The state of a segment, if it answered.
+    /// Returns a segment's state, if it has responded.
     #[must_use]
     pub fn state(&self, place: Place) -> Option<&SegmentState> {
         self.groups[place.group].members[place.member].state.as_ref()
     }
 
-    /// A group that cannot be finished although enough of its segments answer: none of them has the records that were
-    /// chosen. It may pass when a segment comes back; opening again under another epoch chooses again.
+    /// Whether some group cannot finish although enough of its segments respond, because none of them has the chosen records. This
+    /// may resolve when a segment returns. Reopening under another epoch chooses the records anew.
     #[must_use]
     pub fn stuck(&self) -> bool {
         self.stage == Stage::Finish && !self.lost.is_empty()
     }
 
-    /// The first group that holds the opening up: its index, how many segments answered, how many are needed.
+    /// Returns the first group without a write quorum: its index, the number of segments that responded, and the number needed.
     #[must_use]
     pub fn lacking(&self) -> Option<(usize, usize, usize)> {
         self.groups.iter().enumerate().find_map(|(index, group)| {
@@ -580,8 +581,9 @@ impl Group {
         self.log.links.last().map_or(low, |l| l.lsn)
     }
 
-    /// The most complete segment of a read quorum, which is one of those whose log could be read so far, if these suffice. One
-    /// with damaged log is back soon, and would hold up the opening for ever where it is the most complete one of several groups.
+    /// Chooses the most complete segment of a read quorum, preferring a quorum whose logs have had the fewest read failures. A
+    /// segment with a corrupt log reopens quickly, and would block the opening forever if it were the most complete one in several
+    /// groups.
     fn choose_source(&self, ranges: &[TruncationRange]) -> usize {
         let aligned = self.who(|s| s.truncations == ranges);
         let unread = |member: &usize| self.members[*member].unread;

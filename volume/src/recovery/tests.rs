@@ -1,5 +1,5 @@
-//! The recovery machine against model segments: openings that fail, crash and race with older writers that still send,
-//! over members that change meanwhile.
+//! Tests the recovery state machine against model segments. Openings fail, crash and race with older writers that are still
+//! sending, while the membership changes.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::quorum::tests::seats_of;
 const MEMBERS: usize = 6;
 const LAL: u64 = 1000;
 
-/// A small generator: which of the many orders and failures happen is drawn from one seed.
+/// A small seeded generator that chooses event orders and failures.
 struct Dice(u64);
 
 impl Dice {
@@ -45,7 +45,7 @@ impl Segment {
         }
     }
 
-    /// The valid chain.
+    /// Returns the segment's chain of untruncated records.
     fn chain(&self) -> Vec<(RecordLinks, VolumeEpoch)> {
         let void = |r: &(RecordLinks, VolumeEpoch)| self.ranges.iter().any(|t| t.voids(r.1, r.0.lsn));
         let mut chain: Vec<(RecordLinks, VolumeEpoch)> = Vec::new();
@@ -58,13 +58,13 @@ impl Segment {
         }
     }
 
-    /// The oldest log is freed, with what is void in it. What is live has become pages.
+    /// Frees the oldest log, including its truncated records. Valid records are assumed to be in page images.
     fn free_log(&mut self) {
         let ranges = &self.ranges;
         self.records.retain(|r| !ranges.iter().any(|t| t.voids(r.1, r.0.lsn)));
     }
 
-    /// Ranges that void nothing that is still in the log.
+    /// Returns the ranges that cover no record still in the log.
     fn obsolete(&self) -> Vec<VolumeEpoch> {
         let voids_nothing = |t: &&TruncationRange| !self.records.iter().any(|r| t.voids(r.1, r.0.lsn));
         self.ranges.iter().filter(voids_nothing).map(|t| t.epoch).collect()
@@ -88,32 +88,32 @@ impl Segment {
     }
 }
 
-/// A writer: current, or a zombie that does not know yet that it is fenced.
+/// A writer, either current or fenced without knowing it yet.
 struct Writer {
     epoch: VolumeEpoch,
     log: Vec<(usize, RecordLinks)>,
-    /// The VDL that its opening found.
+    /// The VDL that the writer's opening found.
     found: Lsn,
-    /// End of its truncation range: new LSNs start above.
+    /// The end of the writer's truncation range, above which new LSNs start.
     base: Lsn,
     scls: Vec<Vec<Lsn>>,
-    /// Its groups' members, which it keeps for life.
+    /// The members of each group, which this writer never updates.
     seats: Vec<Vec<Seat>>,
     quorums: Vec<QuorumSet>,
-    /// Members that have its truncation list: it sends to no other.
+    /// The members that have the writer's truncation list. It sends only to these.
     joined: Vec<MemberSet>,
     undelivered: Vec<(Place, RecordLinks)>,
 }
 
 impl Writer {
-    /// What a member of the group must have to hold all that is durable there.
+    /// Returns the SCL that a member needs in order to have all durable log of the group.
     fn needed(&self, group: usize) -> Lsn {
         let vdl = self.vdl();
         let durable = self.log.iter().filter(|(g, links)| *g == group && links.lsn <= vdl);
         durable.map(|(_, links)| links.lsn).max().unwrap_or(Lsn::ZERO)
     }
 
-    /// The VDL as acknowledgements tell it.
+    /// Returns the VDL according to the acknowledgements.
     fn vdl(&self) -> Lsn {
         let mut vdl = self.found;
         for (group, links) in self.log.iter().filter(|(_, l)| l.lsn > self.found) {
@@ -132,17 +132,17 @@ impl Writer {
 struct World {
     dice: Dice,
     segments: Vec<Vec<Segment>>,
-    /// Of each group, as the metadata service has it.
+    /// The seats of each group, according to the metadata service.
     seats: Vec<Vec<Seat>>,
     writers: Vec<Writer>,
-    /// Records that some writer told its clients to be durable.
+    /// The records that some writer has acknowledged to its clients.
     acked: BTreeMap<Lsn, (usize, RecordLinks)>,
     epoch: u64,
-    /// Openings look for obsolete ranges each time there are so many more.
+    /// Openings look for obsolete ranges whenever their number is a multiple of this.
     few: usize,
-    /// Segments call every range obsolete, whatever they have.
+    /// Whether segments wrongly report every range as obsolete.
     forgets_early: bool,
-    /// So many members of a group are away during an opening at most.
+    /// The maximum number of a group's members that are down during an opening.
     away_max: usize,
 }
 
@@ -161,8 +161,8 @@ impl World {
         }
     }
 
-    /// A step of a replacement. It is finished only when the newest writer knows both members and sees that the successor
-    /// has what is durable.
+    /// Performs one replacement step. A replacement is finished only when the newest writer knows both members and sees that the
+    /// successor has all durable log.
     fn change_members(&mut self) {
         let group = self.dice.below(self.segments.len());
         let seat = self.dice.below(MEMBERS);
@@ -192,7 +192,7 @@ impl World {
         self.seats[group].iter().any(|seat| seat.holder == member || seat.successor == Some(member))
     }
 
-    /// One message of one writer arrives, if its epoch is not over there.
+    /// Delivers one writer's message, unless the segment has fenced that writer.
     fn deliver(&mut self) {
         if self.writers.is_empty() {
             return;
@@ -278,7 +278,7 @@ impl World {
         })
     }
 
-    /// One opening; `None` when it crashed on the way.
+    /// Performs one opening. Returns `None` if it crashed midway.
     fn open(&mut self) -> Option<Outcome> {
         self.epoch += 1;
         let groups = self.segments.len();
@@ -378,8 +378,8 @@ impl World {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
 
-    /// Whatever fails, crashes or arrives late: nothing acknowledged is lost, the VDL never falls, and opening again
-    /// without a write in between finds the same.
+    /// Despite failures, crashes and late messages, nothing acknowledged is lost, the VDL never falls, and reopening without a
+    /// write has the same result.
     #[test]
     fn openings_lose_nothing(
         seed in any::<u64>(),
@@ -411,7 +411,7 @@ proptest! {
     }
 }
 
-/// The ranges that twelve openings with writes leave.
+/// Returns the number of ranges left after twelve openings with writes.
 fn ranges_left(seed: u64, few: usize, forgets_early: bool) -> usize {
     let of_seed = World::new(seed * 7919, 2, Segments::Full);
     let mut world = World { few, forgets_early, away_max: 0, ..of_seed };
@@ -441,7 +441,7 @@ fn a_range_is_forgotten_only_if_every_member_says_so() {
         to: Lsn(epoch * 100 + 50),
     };
     let list = [range(1), range(2), range(3)];
-    // All but one need the second range only; that one needs the first as well, or has not answered.
+    // All members but one need only the second range. The last also needs the first, or has not responded.
     let ranges = |last: Option<&[u64]>| -> Vec<u64> {
         let mut recovery = Recovery::new(VolumeEpoch(9), LAL, 1, vec![group(), group()]);
         let (epoch, vdl) = (VolumeEpoch(9), Lsn(900));
@@ -499,7 +499,7 @@ fn opening_twice_without_a_write_changes_nothing() {
     }
 }
 
-/// The most complete segment of every group is on a node that cannot read its log, but opens its segments again each time.
+/// The most complete segment of every group is on a node that cannot read its log but always reopens its segments.
 #[test]
 fn a_source_that_cannot_be_read_does_not_hold_up_the_opening_for_ever() {
     let groups = 3;
@@ -515,7 +515,7 @@ fn a_source_that_cannot_be_read_does_not_hold_up_the_opening_for_ever() {
             return;
         }
         waiting.extend(recovery.actions());
-        // A segment that is asked for its state answers before the next one has read its log.
+        // State requests complete before the next log read does.
         let quick = waiting.iter().position(|action| !matches!(action, Action::ReadChain { .. }));
         let action: Action = waiting.remove(quick.unwrap_or(0)).expect("an opening goes on");
         let place = action.place();
@@ -549,7 +549,7 @@ fn a_source_that_cannot_be_read_does_not_hold_up_the_opening_for_ever() {
     panic!("the opening never ends");
 }
 
-/// Full segments have freed log that a tail still keeps: what lags is copied from the tail.
+/// Full segments have freed log that a tail still retains, so lagging segments copy it from the tail.
 #[test]
 fn log_is_copied_from_whom_has_it() {
     let quorums = QuorumSet::of_seats(&seats_of(Segments::FullTail, &[]));
@@ -605,7 +605,7 @@ fn an_answer_costs_the_same_however_many_groups_there_are() {
     };
     let before = TruncationRange { epoch: VolumeEpoch(1), from: Lsn::ZERO, to: Lsn(10) };
     let (mut due, mut answers) = (std::collections::VecDeque::from(recovery.actions()), 0);
-    // Looking at all groups for each answer would take many minutes.
+    // Examining all groups for each reply would take many minutes.
     while recovery.outcome().is_none() {
         let event = match due.pop_front().expect("the opening is not through") {
             Action::Open(place) => Event::State(place, state(place, vec![before])),

@@ -1,4 +1,4 @@
-//! A metadata service in memory: one volume.
+//! An in-memory metadata service for tests, with a single volume.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,12 +21,12 @@ struct Inner {
     volume: Option<VolumeInfo>,
     lease_until: Option<Instant>,
     away: bool,
-    /// Renewals fail, everything else does not.
+    /// Whether lease renewals fail while all other requests succeed.
     renews_nothing: bool,
     dropped: bool,
-    /// Whom the writer is told to hand over to.
+    /// The instance to which the writer is told to hand over.
     successor: Option<String>,
-    /// To whom it gave its lease back.
+    /// The instance to which the writer handed its lease.
     handed_to: Option<String>,
 }
 
@@ -46,22 +46,22 @@ impl FakeDirectory {
         }))
     }
 
-    /// The writer is told at its next renewal to hand over to `successor`.
+    /// Makes the writer's next renewal request a handover to `successor`.
     pub(crate) fn switch_over(&self, successor: &str) {
         self.0.lock().successor = Some(successor.to_owned());
     }
 
-    /// To whom the lease was given back.
+    /// Returns the instance to which the lease was handed.
     pub(crate) fn handed_to(&self) -> Option<String> {
         self.0.lock().handed_to.clone()
     }
 
-    /// While away, every call fails.
+    /// Sets whether the service is unavailable, which makes every call fail.
     pub(crate) fn set_away(&self, away: bool) {
         self.0.lock().away = away;
     }
 
-    /// From now on no lease is renewed.
+    /// Makes all further lease renewals fail.
     pub(crate) fn renew_nothing(&self) {
         self.0.lock().renews_nothing = true;
     }
@@ -70,14 +70,14 @@ impl FakeDirectory {
         self.0.lock().volume.clone().expect("created")
     }
 
-    /// The volume is dropped, and another one made under its name, of which nobody asks anything.
+    /// Simulates dropping the volume and creating another, unused one with the same name.
     pub(crate) fn drop_volume(&self) {
         let mut inner = self.0.lock();
         inner.dropped = true;
         inner.volume.as_mut().expect("created").id = VolumeId(VOLUME.0 + 1);
     }
 
-    /// A node answers at another address from now on.
+    /// Changes a node's address.
     pub(crate) fn moved(&self, node: u64, addr: SocketAddr) {
         let mut inner = self.0.lock();
         let volume = inner.volume.as_mut().expect("created");
@@ -85,7 +85,7 @@ impl FakeDirectory {
         members.filter(|m| m.node == NodeId(node)).for_each(|m| m.addr = addr);
     }
 
-    /// Begins to replace a member of group 0 by a spare node.
+    /// Starts replacing member `old` of group 0 with the spare node `new`.
     pub(crate) fn begin(&self, old: u64, new: u64) {
         let mut inner = self.0.lock();
         let successor = inner.member(new as usize - 1);
@@ -96,7 +96,7 @@ impl FakeDirectory {
         group.membership.0 += 1;
     }
 
-    /// Takes it back.
+    /// Reverts the replacement of `old` by `new`.
     pub(crate) fn revert(&self, old: u64, new: u64) {
         let mut inner = self.0.lock();
         let group = &mut inner.volume.as_mut().expect("created").pgs[0];

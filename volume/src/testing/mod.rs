@@ -1,5 +1,5 @@
-//! Stand-ins for what the driver talks to: storage nodes on loopback that speak the real wire protocol and misbehave on
-//! demand, and a metadata service in memory.
+//! Test doubles for the driver's peers: loopback storage nodes that speak the real wire protocol and misbehave on demand, and an
+//! in-memory metadata service.
 
 mod directory;
 mod node;
@@ -17,10 +17,10 @@ use crate::{Candidacy, LAL_BYTES, LogStore, OpenResult, Opener, Tuning, Volume, 
 pub(crate) use directory::FakeDirectory;
 pub(crate) use node::{FakeNode, Manner};
 
-/// Pages of a protection group in tests.
+/// The number of pages per protection group in tests.
 pub(crate) const PAGES_PER_PG: u64 = 100;
 
-/// Six nodes and two spare ones, and a metadata service.
+/// A test cluster of six nodes, two spare nodes and a metadata service.
 pub(crate) struct Cluster {
     pub(crate) nodes: Vec<FakeNode>,
     pub(crate) directory: Arc<FakeDirectory>,
@@ -70,13 +70,13 @@ impl Cluster {
         self.open_with(self.opener(instance)).await
     }
 
-    /// Segments on nodes that hold the same, complete log of `group` up to `lsn`.
+    /// Returns the number of nodes that have the complete log of `group` up to `lsn`.
     pub(crate) fn copies_to(&self, group: u32, lsn: Lsn) -> usize {
         self.nodes.iter().filter(|n| n.scl(group) >= lsn).count()
     }
 }
 
-/// An engine that writes small pages: remembers the LSN of each page, as a cache does.
+/// A minimal engine that writes small values to pages and, like a page cache, remembers each page's LSN.
 pub(crate) struct Writer {
     pub(crate) volume: Arc<Volume>,
     pages: std::collections::BTreeMap<PageId, Lsn>,
@@ -87,7 +87,7 @@ impl Writer {
         Writer { volume: Arc::clone(volume), pages: std::collections::BTreeMap::new() }
     }
 
-    /// One mini-transaction that writes `value` on each of the pages. Does not wait for durability.
+    /// Logs one mini-transaction that writes `value` to each of the pages. Does not wait for durability.
     pub(crate) async fn write(&mut self, pages: &[u64], value: &[u8]) -> Result<Lsn, VolumeError> {
         let mut mtr = Mtr::new();
         for page in pages {
@@ -110,7 +110,7 @@ impl Writer {
         Ok(lsn)
     }
 
-    /// Writes and waits.
+    /// Writes `value` to the pages and waits until it is durable.
     pub(crate) async fn commit(&mut self, pages: &[u64], value: &[u8]) -> Result<Lsn, VolumeError> {
         let lsn = self.write(pages, value).await?;
         self.volume.durable(lsn).await?;
@@ -118,13 +118,13 @@ impl Writer {
     }
 }
 
-/// What stands on a page.
+/// Reads the first `len` bytes of the value on a page.
 pub(crate) async fn value(volume: &Volume, page: u64, len: usize) -> Vec<u8> {
     let page = volume.read_page(PageId(page)).await.expect("readable");
     page.0[24..24 + len].to_vec()
 }
 
-/// Waits for something to become true, for ten seconds.
+/// Waits up to ten seconds for a condition to become true, and panics otherwise.
 pub(crate) async fn eventually(what: &str, mut is: impl FnMut() -> bool) {
     for _ in 0..1000 {
         if is() {

@@ -1,4 +1,4 @@
-//! A storage node on loopback, in memory: what it acknowledged survives [`FakeNode::kill`].
+//! An in-memory storage node on loopback. Acknowledged data survives [`FakeNode::kill`].
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -18,28 +18,28 @@ use tokio::task::JoinSet;
 
 use super::segment::Segment;
 
-/// How a node behaves.
+/// The faults that a fake node simulates.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Manner {
-    /// Takes requests and answers nothing.
+    /// Whether the node accepts requests but never replies.
     pub(crate) mute: bool,
-    /// Does not answer requests for log.
+    /// Whether the node ignores requests to read its log.
     pub(crate) keep_log: bool,
-    /// Pause before each answer to a page read.
+    /// The delay before each reply to a page read.
     pub(crate) read_delay: Duration,
-    /// Pause before each acknowledgement.
+    /// The delay before each acknowledgement.
     pub(crate) append_delay: Duration,
-    /// Flips a bit of every page it serves.
+    /// Whether the node flips a bit in every page that it serves.
     pub(crate) damage_pages: bool,
-    /// Says that it cannot serve this page.
+    /// A page that the node reports as unreadable.
     pub(crate) lacks: Option<PageId>,
-    /// It is of an older build.
+    /// The feature level of an older version to simulate.
     pub(crate) level: Option<Level>,
-    /// Refuses every batch.
+    /// An error with which the node rejects every batch.
     pub(crate) refuse_appends: Option<SegmentError>,
-    /// Breaks the connection at every so many-th frame.
+    /// Closes the connection at every Nth frame.
     pub(crate) hang_up_every: Option<u64>,
-    /// Forgets every so many-th batch, but answers.
+    /// Discards every Nth batch, but still replies.
     pub(crate) lose_every: Option<u64>,
 }
 
@@ -50,9 +50,9 @@ struct Inner {
     connections: u64,
     frames: u64,
     appends: u64,
-    /// Requests for one page.
+    /// The number of single-page reads.
     reads: u64,
-    /// What was asked for by requests for several pages.
+    /// The page lists of all multi-page reads.
     asked_together: Vec<Vec<PageId>>,
 }
 
@@ -82,14 +82,14 @@ impl FakeNode {
         self.addr
     }
 
-    /// Its connections break, and nobody listens any more.
+    /// Closes the node's connections and its listener.
     pub(crate) async fn kill(&mut self) {
         if let Some(mut tasks) = self.tasks.take() {
             tasks.shutdown().await;
         }
     }
 
-    /// Listens again, at the same address, if it does not yet.
+    /// Starts listening again at the same address, unless the node is already running.
     pub(crate) async fn revive(&mut self) {
         if self.tasks.is_some() {
             return;
@@ -118,7 +118,7 @@ impl FakeNode {
         inner.segments.get(&segment(group)).map_or(Lsn::ZERO, |s| s.pgmrpl)
     }
 
-    /// Connections accepted so far.
+    /// Returns the number of connections accepted so far.
     pub(crate) fn connections(&self) -> u64 {
         self.inner.lock().connections
     }
@@ -128,7 +128,7 @@ impl FakeNode {
         inner.segments.get(&segment(group)).map_or(0, |s| s.state().epochs.membership.0)
     }
 
-    /// A writer or opener that nobody knows of has recorded a newer membership.
+    /// Records a newer membership epoch, as if an unknown writer had done so.
     pub(crate) fn record_membership(&self, group: u32, membership: u64) {
         if let Some(segment) = self.inner.lock().segments.get_mut(&segment(group)) {
             let mut epochs = segment.state().epochs;
@@ -145,13 +145,13 @@ impl FakeNode {
         self.inner.lock().reads
     }
 
-    /// The pages of each request for several.
+    /// Returns the page list of each multi-page read so far.
     pub(crate) fn asked_together(&self) -> Vec<Vec<PageId>> {
         self.inner.lock().asked_together.clone()
     }
 }
 
-/// A loopback address of its own: no other node and no outgoing connection takes its port while it is down.
+/// Returns a unique loopback address, so that no other node or outgoing connection takes the node's port while it is down.
 fn own_address() -> [u8; 4] {
     static NEXT: AtomicU16 = AtomicU16::new(1);
     let [high, low] = NEXT.fetch_add(1, SeqCst).to_be_bytes();
@@ -285,7 +285,7 @@ fn perform(request: Request, id: NodeId, inner: &mut Inner, manner: &Manner) -> 
         Request::Gossip { .. } | Request::CopyPages { .. } => {
             return Err(SegmentError::BadRequest { what: "these nodes do not gossip".into() });
         }
-        // These nodes make no pages in the background.
+        // Fake nodes do not build pages in the background.
         Request::Advance { segment, .. } => {
             Reply::State(inner.segments.get(&segment).ok_or(unknown(segment))?.state())
         }

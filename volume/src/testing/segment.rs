@@ -1,4 +1,4 @@
-//! A segment in memory that keeps the rules of the wire protocol.
+//! An in-memory segment that follows the rules of the wire protocol.
 
 use std::collections::HashMap;
 
@@ -20,7 +20,7 @@ struct Stored {
 pub(crate) struct Segment {
     id: SegmentId,
     epochs: Epochs,
-    /// By segment chain link.
+    /// The records, keyed by the LSN of their predecessor in the group.
     records: HashMap<Lsn, Vec<Stored>>,
     chain: Vec<Stored>,
     ranges: Vec<TruncationRange>,
@@ -107,7 +107,7 @@ impl Segment {
         Ok(self.state())
     }
 
-    /// All of them: what is void is thrown away at once.
+    /// Reports all ranges as obsolete, because this segment discards truncated records immediately.
     pub(crate) fn obsolete_ranges(&self, epochs: Epochs) -> Result<Vec<VolumeEpoch>, SegmentError> {
         self.check(epochs)?;
         Ok(self.ranges.iter().map(|range| range.epoch).collect())

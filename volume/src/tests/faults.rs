@@ -1,4 +1,4 @@
-//! Storage nodes that are dead, slow, mute, forgetful or lie.
+//! Tests with storage nodes that are dead, slow or silent, or that lose or corrupt data.
 
 use std::time::Duration;
 
@@ -212,8 +212,8 @@ async fn a_node_that_moves_is_followed() {
     let mut writer = Writer::new(&volume);
     writer.commit(&[1], b"here").await.expect("durable");
     cluster.nodes[4].kill().await;
-    // Another process under the same id: as if its disk had been carried to another machine. It is empty here, so it
-    // refuses to take part, and that it was found shows in its answer.
+    // Start another process with the same ID, as if the disk had moved to another machine. It is empty, so it refuses to take
+    // part, and its reply shows that the driver found it.
     let other = FakeNode::start(5).await;
     cluster.directory.moved(5, other.addr());
     eventually("it is found", || volume.status().nodes[4].addr == other.addr()).await;

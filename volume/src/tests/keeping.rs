@@ -1,4 +1,4 @@
-//! A volume that takes another one's log under the same LSNs, across openings of both.
+//! Tests a follower volume that copies another volume's log with the same LSNs, across openings of both.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use crate::follow::{Order, ToReplica};
 use crate::testing::{Cluster, Writer, value};
 use crate::{LogStore, Opener, Volume};
 
-/// Appends what `source` has behind the copy's end. The LSN for which there is no room, if it comes to that.
+/// Appends the log that `source` has after the copy's end. Fails with the first LSN that exceeds the copy's limit.
 async fn take(source: &Volume, copy: &Arc<Volume>) -> Result<(), Lsn> {
     let (welcome, mut follower) = source.feed().expect("followed").follow(Some(copy.last()));
     assert!(welcome.goes_on, "the source keeps its log");
@@ -65,10 +65,10 @@ async fn a_copy_keeps_its_lsns_over_every_leap_and_is_written_in_the_end() {
             assert_eq!(a.expect("readable"), b.expect("readable"), "round {round}, page {page}");
         }
         if round % 2 == 1 {
-            // The copy's engine dies, with nothing on its way; the next one goes on.
+            // The copy's engine dies with no log in flight, and the next engine continues.
             (copy, _) = here.open("copy").await.expect("opens");
         }
-        // Openings without a write make the next leap longer.
+        // Openings without a write make the next LSN jump larger.
         for _ in 0..3 {
             let _ = there.open("source").await.expect("opens");
         }

@@ -1,4 +1,4 @@
-//! The driver against storage nodes that stand in for real ones, on loopback.
+//! Tests of the driver against fake storage nodes on loopback.
 
 mod faults;
 mod keeping;

@@ -1,4 +1,4 @@
-//! Opening, fencing, and opening again after every kind of death.
+//! Tests of opening, fencing, and reopening after every kind of crash.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ async fn an_older_writer_is_fenced_by_storage() {
     let (old, first) = cluster.open("a").await.expect("opens");
     let mut writer = Writer::new(&old);
     writer.commit(&[1], b"old").await.expect("durable");
-    // The same instance name: no wait for the lease, as after a restart whose predecessor still runs.
+    // The same instance name skips the wait for the lease, as in a restart while the old process still runs.
     let (new, second) = cluster.open("a").await.expect("opens");
     assert!(second.epoch > first.epoch);
     let lsn = writer.write(&[1], b"zombie").await;
@@ -150,7 +150,7 @@ async fn too_few_nodes_do_not_open_and_that_is_said() {
     assert_eq!(value(&volume, 1, 4).await, b"safe");
 }
 
-/// The opening has chosen to keep a record that one segment alone has, and that one dies before it is copied.
+/// The opening decides to keep a record that only one segment has, and that segment dies before the record is copied.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_opening_begins_again_when_what_it_meant_to_keep_is_gone() {
     let mut cluster = Cluster::start().await;
@@ -184,7 +184,7 @@ async fn an_opening_begins_again_when_what_it_meant_to_keep_is_gone() {
     eventually("the void record is gone, the new one there", || cluster.copies_to(0, last) == 6).await;
 }
 
-/// Commits under changing failures, crashes of the writer, and returns: everything acknowledged is always there.
+/// Every acknowledged commit survives changing node failures, writer crashes and node restarts.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nothing_acknowledged_is_lost_over_many_openings() {
     let mut cluster = Cluster::start().await;
@@ -214,7 +214,7 @@ async fn nothing_acknowledged_is_lost_over_many_openings() {
             newest.extend(pages.map(|p| (p, count)));
         }
         vdl = volume.vdl();
-        // Some more that nobody waits for: they may be kept or not, as a whole.
+        // Add writes that are not awaited. Each may be kept or lost, but only as a whole.
         for step in 0..20u64 {
             count += 1;
             let _ = writer.write(&[step % 7, 100 + step % 5], &count.to_le_bytes()).await;
@@ -224,7 +224,7 @@ async fn nothing_acknowledged_is_lost_over_many_openings() {
             cluster.nodes[down].revive().await;
             cluster.nodes[also].revive().await;
         } else {
-            // They come back only after the next opening has gone on without them.
+            // The failed nodes return only after the next opening has completed without them.
             let (volume, opened) = cluster.open("a").await.expect("opens with four");
             assert!(opened.vdl >= vdl);
             vdl = opened.vdl;

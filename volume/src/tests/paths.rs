@@ -1,4 +1,4 @@
-//! The usual paths: write, commit, read, grow, close.
+//! Tests of the normal paths: write, commit, read, grow and close.
 
 use std::time::Duration;
 
@@ -49,7 +49,7 @@ async fn what_nobody_waits_for_gathers_and_goes_out_all_the_same() {
     let batches = cluster.nodes[0].appends() - before;
     assert!(batches <= 20, "{batches} batches for 200 records that nobody waited for");
 
-    // More than gathers: it goes out before the time is up, and in the end all of it.
+    // This exceeds the accumulation limit, so log is sent before the timer expires, and eventually all of it.
     for n in 0..2000u64 {
         last = writer.write(&[2], &[n as u8; 100]).await.expect("logged");
     }

@@ -1,4 +1,4 @@
-//! Members that are replaced under a writer that goes on.
+//! Tests of member replacement while the writer keeps writing.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,14 +43,14 @@ async fn a_lost_member_is_replaced_and_then_another_may_be_lost() {
     }
     changed(&volume, 3).await;
     assert_eq!(group(&volume).members.len(), 6);
-    // Two more may go now: the new member counts.
+    // Two more nodes may fail now, because the new member counts toward the quorum.
     cluster.nodes[0].kill().await;
     cluster.nodes[3].kill().await;
     commit_some(&mut writer, 5000).await;
     assert_eq!(value(&volume, 4, 8).await, 5019u64.to_le_bytes());
     let last = writer.commit(&[1], b"last").await.expect("durable");
     assert_eq!(cluster.nodes[6].scl(0), last);
-    // The old one comes back, and nobody cares.
+    // The old member returns and is ignored.
     let before = cluster.nodes[5].appends();
     cluster.nodes[5].revive().await;
     commit_some(&mut writer, 6000).await;
@@ -66,7 +66,7 @@ async fn while_it_is_replaced_both_quorums_are_needed() {
     let (volume, _) = cluster.open("a").await.expect("opens");
     let mut writer = Writer::new(&volume);
     commit_some(&mut writer, 0).await;
-    // The successor never gets what it lacks.
+    // The replacement copy never receives the log that it lacks.
     cluster.nodes.iter().for_each(|node| node.behave(|m| m.keep_log = true));
     commit_some(&mut writer, 20).await;
     cluster.directory.begin(6, 7);
@@ -107,7 +107,7 @@ async fn an_opening_works_in_the_middle_of_two_replacements() {
     assert_eq!(value(&volume, 4, 8).await, 59u64.to_le_bytes());
 }
 
-/// The grant is older than a change that a writer before this one had recorded.
+/// The grant predates a membership change that an earlier writer has recorded on the segments.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_opening_that_meets_a_newer_membership_asks_again() {
     let cluster = Cluster::start().await;

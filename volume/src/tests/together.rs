@@ -1,4 +1,4 @@
-//! Pages that are asked for together.
+//! Tests of multi-page reads.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use sextant_redo::{Feature, Level, Lsn, PageId, page};
 use crate::testing::{Cluster, Manner, PAGES_PER_PG, Writer, eventually, value};
 use crate::{LogStore, Volume};
 
-/// Pages that the tests write: in two protection groups, one more than a request takes in the first.
+/// Returns the pages that the tests write. They span two protection groups, and the first has one more than fits in a request.
 fn written() -> Vec<PageId> {
     (1..=65).chain([PAGES_PER_PG + 3, PAGES_PER_PG + 4]).map(PageId).collect()
 }
@@ -30,7 +30,7 @@ async fn open(cluster: &Cluster) -> Arc<Volume> {
     volume
 }
 
-/// Asks for all of them and says which came; these must be right.
+/// Reads all written pages together, checks those that are returned, and reports which they were.
 async fn read(volume: &Volume) -> Vec<bool> {
     let pages = written();
     let images = volume.read_pages(&pages).await;
@@ -51,7 +51,7 @@ async fn pages_of_a_group_come_by_one_request() {
     let before = single();
     assert!(read(&volume).await.into_iter().all(|came| came));
     assert_eq!(single(), before);
-    // Where a copy is slow, another one gets the same question.
+    // A slow copy causes the same request to be sent to another copy.
     let asked: BTreeSet<_> = cluster.nodes.iter().flat_map(|node| node.asked_together()).collect();
     let pages = written();
     assert_eq!(asked, [&pages[..64], &pages[64..65], &pages[65..]].map(<[PageId]>::to_vec).into());
@@ -85,9 +85,9 @@ async fn nodes_of_older_builds_are_asked_for_single_pages() {
     let volume = open(&cluster).await;
     assert!(!read(&volume).await.into_iter().any(|came| came));
     assert_eq!(value(&volume, 7, 8).await, 7u64.to_le_bytes());
-    // Not even where a request would have one page alone: they would close the connection.
+    // Older nodes get no multi-page request, even for a single page, because they would close the connection.
     assert!(cluster.nodes.iter().all(|node| node.asked_together().is_empty()));
-    // One is replaced by this build: it says so with its next answer.
+    // One node is upgraded to this version, which its next reply announces.
     cluster.nodes[2].behave(|m| m.level = None);
     let mut writer = Writer::new(&volume);
     let last = writer.commit(&[90], b"more").await.expect("durable");
@@ -106,7 +106,7 @@ async fn nodes_that_make_excerpts_take_turns_and_older_ones_are_not_asked() {
     let cluster = Cluster::start().await;
     let (older, newer) = cluster.nodes.split_at(2);
     older.iter().for_each(|node| node.behave(|m| m.level = Some(Level(Feature::Excerpts.level().0 - 1))));
-    // Much more than anything else takes, so that all are equally fast.
+    // This delay dominates all others, so that all nodes are equally fast.
     newer.iter().for_each(|node| node.behave(|m| m.read_delay = Duration::from_millis(30)));
     let volume = open(&cluster).await;
     let selection = Arc::new(Selection::new(Vec::new()).expect("no columns"));

@@ -1,14 +1,14 @@
-//! The points of the log, as the writer knows them: PGCL of each group, VCL, VDL (P18 section 2.3). A pure core: sealed
-//! batches and acknowledgements in, points out.
+//! Computes each group's PGCL and the volume's VCL and VDL from sealed batches and acknowledgements (P18 section 2.3). This is a
+//! pure state machine.
 //!
-//! Bookkeeping is by batch, not by record. What must hold:
-//! - Batches are announced in rounds. A round holds everything that was logged since the round before, so what was
-//!   announced is always a prefix of the volume's log and ends at a consistency point.
-//! - The VCL is the volume predecessor of the first record that has not met its quorum, so a batch keeps that
-//!   predecessor and the last consistency point at or below it: a queue of consistency points is not needed. A batch
-//!   counts as complete only as a whole, which can only put the points too low, never too high.
-//! - No point ever regresses, whatever happens to the members: what met its quorum is durable, and what did not must meet
-//!   the quorum of the day.
+//! It tracks batches, not records. Invariants:
+//! - Batches are announced in rounds. A round holds everything logged since the previous round, so the announced log is always a
+//!   prefix of the volume's log that ends at a consistency point.
+//! - The VCL is the volume predecessor of the first record that has not met its quorum. Each batch stores that predecessor and the
+//!   last consistency point at or below it, so no queue of consistency points is needed. A batch counts as complete only as a
+//!   whole, which can make the LSNs too low but never too high.
+//! - None of these LSNs ever decreases, even across membership changes. A batch that met its quorum stays durable, and any other
+//!   must meet the current quorum.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -21,18 +21,18 @@ use crate::quorum::QuorumSet;
 #[cfg(test)]
 mod tests;
 
-/// A batch as the tracker sees it.
+/// The LSNs of a sealed batch that the tracker needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SealedBatch {
-    /// Index of its protection group.
+    /// The index of the batch's protection group.
     pub group: usize,
-    /// LSN of its first record.
+    /// The LSN of the batch's first record.
     pub first: Lsn,
-    /// Volume predecessor of the first record.
+    /// The volume's record that precedes the first record.
     pub prev_volume: Lsn,
     /// Last consistency point below the first record.
     pub cpl_before: Lsn,
-    /// LSN of its last record.
+    /// The LSN of the batch's last record.
     pub last: Lsn,
 }
 
@@ -51,27 +51,27 @@ struct Group {
     durable_last: Lsn,
 }
 
-/// See the module.
+/// Tracks acknowledgements to compute the PGCLs, the VCL and the VDL.
 pub struct Tracker {
     groups: Vec<Group>,
     /// Batches from the first incomplete one on, in the order of their first LSNs.
     pending: VecDeque<Pending>,
-    /// Sequence number of the first of `pending`.
+    /// The sequence number of the first batch in `pending`.
     base: u64,
-    /// Last record announced; a consistency point.
+    /// The last announced LSN, which is a consistency point.
     end: Lsn,
     vcl: Lsn,
     vdl: Lsn,
 }
 
 impl Tracker {
-    /// A volume that is durable and complete to `vdl`.
+    /// Creates a tracker for a volume that is durable and complete up to `vdl`.
     #[must_use]
     pub fn new(vdl: Lsn) -> Tracker {
         Tracker { groups: Vec::new(), pending: VecDeque::new(), base: 0, end: vdl, vcl: vdl, vdl }
     }
 
-    /// Adds a group of so many members whose last record at or below the VDL is `last`; returns its index.
+    /// Adds a group with `members` members whose last record at or below the VDL is `last`. Returns the group's index.
     pub fn add_group(&mut self, quorums: QuorumSet, members: usize, last: Lsn) -> usize {
         self.groups.push(Group {
             quorums,
@@ -83,7 +83,7 @@ impl Tracker {
         self.groups.len() - 1
     }
 
-    /// Announces a batch of the current round, in the order of first LSNs.
+    /// Announces a batch of the current round. Batches must be announced in the order of their first LSNs.
     pub fn sealed(&mut self, batch: SealedBatch) {
         debug_assert!(batch.first > self.end && batch.last >= batch.first && batch.prev_volume < batch.first);
         debug_assert!(self.pending.back().is_none_or(|p| p.batch.first < batch.first));
@@ -98,8 +98,8 @@ impl Tracker {
         self.end = last;
     }
 
-    /// A member's SCL. Returns true when the VDL moved. An SCL lower than one seen before changes nothing: what a
-    /// quorum once had stays durable.
+    /// Records a member's SCL and returns whether the VDL advanced. A lower SCL than before is ignored, because log that once met
+    /// a quorum stays durable.
     pub fn ack(&mut self, index: usize, member: usize, scl: Lsn) -> bool {
         let group = &mut self.groups[index];
         if scl <= group.scls[member] {
@@ -109,7 +109,7 @@ impl Tracker {
         self.count(index)
     }
 
-    /// Changes a group's quorums, which speak of so many members. Returns true when the VDL moved.
+    /// Changes a group's quorums, which range over `members` indices. Returns whether the VDL advanced.
     pub fn set_quorums(&mut self, group: usize, quorums: QuorumSet, members: usize) -> bool {
         let of = &mut self.groups[group];
         of.quorums = quorums;
@@ -117,7 +117,7 @@ impl Tracker {
         self.count(group)
     }
 
-    /// From here on the index means another member, which has nothing yet. It must be in no quorum.
+    /// Resets a member index for a new, empty member. The index must not be in any quorum.
     pub fn reuse(&mut self, group: usize, member: usize) {
         self.groups[group].scls[member] = Lsn::ZERO;
     }
@@ -151,32 +151,32 @@ impl Tracker {
         self.vdl > before
     }
 
-    /// Volume complete LSN.
+    /// Returns the volume complete LSN.
     #[must_use]
     pub fn vcl(&self) -> Lsn {
         self.vcl
     }
 
-    /// Volume durable LSN.
+    /// Returns the volume durable LSN.
     #[must_use]
     pub fn vdl(&self) -> Lsn {
         self.vdl
     }
 
-    /// Protection group complete LSN.
+    /// Returns the protection group complete LSN.
     #[must_use]
     pub fn pgcl(&self, group: usize) -> Lsn {
         self.groups[group].pgcl
     }
 
-    /// Batches that have not met their quorum, or wait for one before them.
+    /// Returns the number of batches that have not met their quorum or that follow such a batch.
     #[must_use]
     pub fn pending(&self) -> usize {
         self.pending.len()
     }
 
-    /// The SCL that a segment of `group` must have to serve reads at the VDL: it covers the last record of the group at
-    /// or below the VDL, it is not above the VDL, and a write quorum has it.
+    /// Returns the SCL that a segment of `group` needs to serve reads at the VDL. It covers the group's last record at or below
+    /// the VDL, does not exceed the VDL, and has been reached by a write quorum.
     #[must_use]
     pub fn required_scl(&self, group: usize) -> Lsn {
         self.groups[group].durable_last.min(self.vdl)

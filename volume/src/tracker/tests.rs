@@ -1,4 +1,4 @@
-//! The tracker against the protocol's examples and against a naive model that knows every record.
+//! Tests the tracker against the protocol's examples and against a naive model that tracks every record.
 
 use proptest::prelude::*;
 
@@ -92,7 +92,7 @@ fn three_of_six_are_not_enough_and_a_repeated_ack_counts_once() {
     assert_eq!(t.vdl(), Lsn(1));
 }
 
-/// Every record of the volume, in order.
+/// A record in the naive model, which stores all of the volume's records in order.
 #[derive(Debug, Clone, Copy)]
 struct NaiveRecord {
     lsn: Lsn,
@@ -100,7 +100,7 @@ struct NaiveRecord {
     is_cpl: bool,
 }
 
-/// What the points are by their definitions.
+/// Computes the VCL and VDL directly from their definitions.
 fn naive(records: &[NaiveRecord], scls: &[Vec<Lsn>], write: &Quorum) -> (Lsn, Lsn) {
     let (mut vcl, mut vdl) = (Lsn::ZERO, Lsn::ZERO);
     for record in records {
@@ -116,7 +116,7 @@ fn naive(records: &[NaiveRecord], scls: &[Vec<Lsn>], write: &Quorum) -> (Lsn, Ls
     (vcl, vdl)
 }
 
-/// Mini-transactions (a list of groups each), where rounds end, and acknowledgements.
+/// A test step: a mini-transaction (as a list of groups), the end of a round, or an acknowledgement.
 #[derive(Debug, Clone)]
 enum Step {
     Mtr(Vec<usize>),
@@ -204,8 +204,8 @@ impl Pair {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(512))]
 
-    /// By-batch points are never above the true ones, never regress, and equal them where the true VCL ends at a batch
-    /// boundary of the volume; the required SCL covers the group's records at or below the VDL, and a quorum has it.
+    /// The tracker's LSNs never exceed the true ones, never decrease, and equal them when the true VCL is at a batch boundary. The
+    /// required SCL covers the group's records at or below the VDL, and a quorum has reached it.
     #[test]
     fn the_tracker_agrees_with_the_definitions(steps in steps(4)) {
         let write = QuorumSet::four_of_six().write;
@@ -234,7 +234,7 @@ proptest! {
     }
 }
 
-/// F = 5 is replaced by G = 6: what was durable stays so, and what was not needs both quorums.
+/// F = 5 is replaced by G = 6. Durable log stays durable, and all other log needs both quorums.
 #[test]
 fn a_change_of_members_moves_no_point_back() {
     let mut t = tracker(1, 0);
@@ -277,8 +277,8 @@ fn changing(successors: &[(usize, usize)]) -> QuorumSet {
 }
 
 proptest! {
-    /// Acknowledgements and changes of members in any order: points never regress, and a record counts from the moment
-    /// on at which a quorum of the day had it.
+    /// With acknowledgements and membership changes in any order, the LSNs never decrease, and a record is complete as soon as the
+    /// quorum then in effect has it.
     #[test]
     fn points_stand_while_members_change(steps in proptest::collection::vec((0usize..10, 0u64..40), 1..120)) {
         let mut t = tracker(1, 0);

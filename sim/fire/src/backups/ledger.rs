@@ -1,13 +1,13 @@
-//! What the client of the ledger knows: which rows a point in time must have, and which it may have. Pure.
+//! The client's record of which ledger rows must exist, and which may exist, at each point in time. Does no I/O.
 
 use std::collections::BTreeSet;
 
 /// The rows of the ledger at one moment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Rows {
-    /// Their commits were acknowledged.
+    /// Rows whose commits were acknowledged.
     acknowledged: BTreeSet<i64>,
-    /// Their commits were sent and not answered.
+    /// Rows whose commits were sent but got no response.
     unknown: BTreeSet<i64>,
 }
 
@@ -16,14 +16,14 @@ impl Rows {
         if is_acknowledged { &mut self.acknowledged } else { &mut self.unknown }.insert(row);
     }
 
-    /// What is wrong with the rows that were found, if anything.
+    /// Returns a description of the missing and unexpected rows in `found`, or `None` if it is correct.
     pub(super) fn judge(&self, found: &BTreeSet<i64>) -> Option<String> {
         let missing: Vec<_> = self.acknowledged.difference(found).collect();
         let extra: Vec<_> =
             found.difference(&self.acknowledged).filter(|row| !self.unknown.contains(row)).collect();
         let is_wrong = !missing.is_empty() || !extra.is_empty();
         is_wrong.then(|| {
-            format!("it lacks the acknowledged rows {missing:?}, and has the rows {extra:?} of another time")
+            format!("missing acknowledged rows: {missing:?}; unexpected rows: {extra:?}")
         })
     }
 }
@@ -31,7 +31,7 @@ impl Rows {
 /// A time between two commits, and the rows that clients of the ledger saw then.
 #[derive(Debug, Clone)]
 pub(super) struct Moment {
-    /// As the engine wrote it.
+    /// The timestamp, in the engine's text format.
     pub(super) time: String,
     pub(super) rows: Rows,
 }

@@ -1,13 +1,14 @@
-//! An operator uses backups while faults strike: clones, restores, rewinds and their undo, `sextant.as_of`, drains, and outages of the
-//! archive. It works on a volume of its own, the ledger, whose client records which rows there were at which time.
+//! Simulates an operator who uses backup features during fault injection: clone, restore, rewind and its undo, `sextant.as_of`,
+//! node drains, and archive outages. The operator works on a separate volume, the ledger, and records which rows existed at which
+//! time.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `ledger` | what a point in time must have |
-//! | `tools` | commands, engines and SQL |
+//! | `ledger` | the rows expected at each point in time |
+//! | `tools` | running commands, engines and SQL |
 //!
-//! What must hold: under faults an action may be refused, but never gives wrong rows. Once all is healed, each action works, and every
-//! recorded time can be seen.
+//! Invariants: during faults an action may fail, but it never produces wrong rows. Once the cluster has recovered, every action
+//! succeeds and every recorded time can be queried.
 
 mod ledger;
 mod tools;
@@ -28,11 +29,11 @@ pub(crate) use tools::Tools;
 use tools::{query, rows};
 
 const VOLUME: &str = "ledger";
-/// How long an engine may take until it answers.
+/// How long an engine may take to start accepting connections.
 const START_LIMIT: Duration = Duration::from_secs(30);
-/// Recorded times that are looked at in the end, at most.
+/// The maximum number of recorded times that the final check queries.
 const FINAL_MOMENTS: usize = 40;
-/// Tries of an action after all is healed: processes find each other again within seconds.
+/// Attempts per action after all faults have ended. Processes need a few seconds to reconnect.
 const FINAL_TRIES: usize = 3;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -67,23 +68,23 @@ const ACTIONS: [Action; 11] = {
     ]
 };
 
-/// The operator, and the client of the ledger.
+/// The simulated operator, which also writes the ledger's rows.
 pub(crate) struct Operator {
     tools: Tools,
     rng: Rng,
     engine: Role,
     rows: Rows,
-    /// The rows of the volume that an undo would bring back.
+    /// The rows that undoing the last rewind would bring back.
     left: Option<Rows>,
     moments: Vec<Moment>,
-    /// Numbers rows and volumes.
+    /// A counter for row values and volume names.
     counter: i64,
-    /// Its events and findings.
+    /// The operator's event counts and detected failures.
     report: Report,
 }
 
 impl Operator {
-    /// Makes the ledger in a cluster that is well.
+    /// Creates the ledger volume. The cluster must be healthy.
     pub(crate) async fn start(tools: Tools, rng: Rng) -> Result<Operator, String> {
         let (engine, rows, report) = (tools.engine(0, VOLUME), Rows::default(), Report::default());
         let mut operator =
@@ -95,7 +96,7 @@ impl Operator {
         Ok(operator)
     }
 
-    /// Draws actions until `is_over`.
+    /// Runs random actions until `is_over` is set.
     pub(crate) async fn work(&mut self, is_over: &Cell<bool>) {
         while !is_over.get() {
             let action = ACTIONS[self.rng.index(ACTIONS.len())];
@@ -105,7 +106,7 @@ impl Operator {
         }
     }
 
-    /// Does each action once in the healed cluster, looks at the recorded times, and adds all that was found to the report.
+    /// Runs each action once in the recovered cluster, queries the recorded times, and adds the results to the report.
     pub(crate) async fn finish(mut self, report: &mut Report) {
         for action in ACTIONS {
             let mut outcome = Ok(());
@@ -147,7 +148,7 @@ impl Operator {
             Action::ClonePast => self.branch(&["clone", "--copy", "--at", &time], &then).await,
             Action::CloneStalled => self.clone_stalled().await,
             Action::RestorePast | Action::RestoreNewest => {
-                // A restore takes what is archived, and a kept point has everything archived.
+                // A restore reads only the archive, and `history keep` archives everything up to now.
                 self.counter += 1;
                 self.tools
                     .with_archive(&["history", "keep", VOLUME, "--name", &self.counter.to_string()])
@@ -171,7 +172,7 @@ impl Operator {
         }
     }
 
-    /// Connects to the ledger's engine, which is started if it does not run.
+    /// Connects to the ledger's engine, starting it if necessary.
     async fn connect(&mut self) -> Result<Client, String> {
         self.engine.ended();
         self.engine.start().map_err(|error| error.to_string())?;
@@ -180,7 +181,7 @@ impl Operator {
             .ok_or("the ledger's engine does not answer")?)
     }
 
-    /// Commits a few rows, and records the time before each. Sometimes the volume is quiet in between.
+    /// Commits a few rows and records the time before each. Sometimes pauses, to leave the volume idle.
     async fn write(&mut self) -> Result<(), String> {
         let client = self.connect().await?;
         for _ in 0..self.rng.between(1, 4) {
@@ -213,7 +214,7 @@ impl Operator {
         Ok(())
     }
 
-    /// Makes a volume with a command, and compares its rows.
+    /// Creates a volume with `command` and compares its rows with `wanted`.
     async fn branch(&mut self, command: &[&str], wanted: &Rows) -> Result<(), String> {
         let name = self.make(command).await?;
         self.inspect(&name, command, wanted).await
@@ -232,20 +233,20 @@ impl Operator {
         let found = rows(&client.ok_or("the new volume's engine does not answer")?).await?;
         self.compare(&format!("{name}, made by {command:?}"), wanted, &found);
         engine.kill();
-        // Once the lease has lapsed. A volume that stays is one more without an engine.
+        // Wait for the lease to expire. If the drop fails, the volume just remains without an engine.
         sleep(Duration::from_secs(1)).await;
         let _ = self.tools.command(&["volume", "drop", name, "--yes", "--no-wait"]).await;
         Ok(())
     }
 
-    /// Clones the ledger while its writer stalls, which must keep the volume.
+    /// Clones the ledger while its writer is paused, and checks that the clone does not fence the writer.
     async fn clone_stalled(&mut self) -> Result<(), String> {
         self.engine.pause();
         let (before, made) = (self.tools.volume(VOLUME).await, self.make(&["clone"]).await);
         let after = self.tools.volume(VOLUME).await;
         self.engine.resume();
         let (before, after) = (before?, after?);
-        // A volume with a replacement under way is opened for that once its engine has been silent for long.
+        // The epoch may rise during a segment replacement, which opens the volume if its engine has long been unresponsive.
         if before.epoch != after.epoch && before.pgs.iter().all(|pg| pg.replacements.is_empty()) {
             self.report
                 .finding(format!("a clone took its source from epoch {} to {}", before.epoch, after.epoch));
@@ -253,11 +254,11 @@ impl Operator {
         self.inspect(&made?, &["clone"], &self.rows.clone()).await
     }
 
-    /// Rewinds the ledger or undoes that, after which it has the rows `wanted`.
+    /// Rewinds the ledger or undoes a rewind, and checks that the result has the rows `wanted`.
     async fn rewind(&mut self, how: &[&str], wanted: Rows) -> Result<(), String> {
         let before = self.tools.volume(VOLUME).await?.id;
         let outcome = self.tools.with_archive(&[&["rewind", VOLUME, "--yes"], how].concat()).await;
-        // A command that fails may have exchanged the names all the same, or have left a volume that an undo would take.
+        // A failed command may still have swapped the volume names, or left a volume that an undo would use.
         self.left = None;
         let after = loop {
             if let Ok(volume) = self.tools.volume(VOLUME).await {
@@ -274,18 +275,19 @@ impl Operator {
         outcome
     }
 
-    /// Drains a node of the zone that has one to spare, and lets it have copies again.
+    /// Drains a node in the zone that has a spare node, then resumes it.
     async fn drain(&mut self) -> Result<(), String> {
         let view = self.tools.meta.cluster().await.map_err(|error| error.to_string())?;
         let nodes: Vec<_> = view.nodes.iter().filter(|node| node.az.0 == 0).collect();
-        // One that an earlier try left draining goes first: two would leave the zone without room.
+        // Prefer a node that an earlier attempt left draining: draining two would leave the zone too few nodes.
         let node = nodes.iter().find(|node| node.draining).or(nodes.get(self.rng.index(nodes.len().max(1))));
         let node = node.ok_or("there is no node")?.id.to_string();
         let drained = self.tools.command(&["node", "drain", &node]).await;
         self.tools.command(&["node", "resume", &node]).await.and(drained)
     }
 
-    /// Leaves an empty mount point in the archive's place while the ledger is written, and nodes are asked to archive.
+    /// Replaces the archive with an empty directory, as if it were unmounted, while it writes to the ledger and triggers
+    /// archiving.
     async fn unmount_archive(&mut self) -> Result<(), String> {
         let (archive, away) = (self.tools.archive.clone(), self.tools.archive.with_extension("unmounted"));
         std::fs::rename(&archive, &away)

@@ -1,4 +1,4 @@
-//! What the operator works with: the program's commands, engines of its own, and SQL within a time limit.
+//! Helpers that let the simulated operator run `sextant` commands, start engines, and run SQL with a timeout.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -11,17 +11,17 @@ use tokio_postgres::Client;
 
 use crate::process::Role;
 
-/// How long a command may take, and a statement.
+/// Timeouts for a command and for a SQL statement.
 const COMMAND_LIMIT: Duration = Duration::from_secs(60);
 const STATEMENT_LIMIT: Duration = Duration::from_secs(30);
-/// So small that the ledger has several protection groups from its beginning.
+/// Small enough that the ledger has several protection groups from the start.
 const PAGES_PER_PG: &str = "32";
 
-/// How a cluster is reached.
+/// The paths, flags and ports that the operator needs to reach the cluster.
 #[derive(Debug, Clone)]
 pub(crate) struct Tools {
     pub(crate) sextant: PathBuf,
-    /// The flags that name the metadata group, and the certificate if there is one.
+    /// The flags that specify the metadata group and, if TLS is used, the certificate.
     pub(crate) flags: Vec<String>,
     pub(crate) meta: MetaClient,
     pub(crate) archive: PathBuf,
@@ -31,7 +31,7 @@ pub(crate) struct Tools {
 }
 
 impl Tools {
-    /// Runs a command of the program; the error has what it said.
+    /// Runs a `sextant` command. On failure, the error contains the last line of its stderr.
     pub(super) async fn command(&self, words: &[&str]) -> Result<(), String> {
         let run = async {
             let said = tempfile::tempfile()?;
@@ -52,12 +52,12 @@ impl Tools {
         }
     }
 
-    /// The same for a command that takes the archive.
+    /// Runs a `sextant` command with the `--archive` flag added.
     pub(super) async fn with_archive(&self, words: &[&str]) -> Result<(), String> {
         self.command(&[words, &["--archive", &self.archive.display().to_string()]].concat()).await
     }
 
-    /// An engine for a volume at one of the two places. It does not run yet.
+    /// Returns an engine for `volume`, not yet started, on the port pair `place` (0 or 1).
     pub(super) fn engine(&self, place: usize, volume: &str) -> Role {
         let (name, (sql, http)) = (format!("engine-{volume}"), self.ports[place]);
         let [sql, http] = [sql, http].map(|port| format!("127.0.0.1:{port}"));
@@ -91,13 +91,13 @@ impl Tools {
         Role::new(name.clone(), &self.sextant, words, self.logs.join(format!("{name}.log")))
     }
 
-    /// The volume of a name, once the metadata group answers.
+    /// Looks up a volume by name, waiting for the metadata group to respond.
     pub(super) async fn volume(&self, name: &str) -> Result<VolumeInfo, String> {
         self.meta.with_deadline(COMMAND_LIMIT).volume(name).await.map_err(|error| error.to_string())
     }
 }
 
-/// Runs statements, and gives the first column of their rows.
+/// Runs statements and returns the first column of their rows.
 pub(super) async fn query(client: &Client, statements: &str) -> Result<Vec<String>, String> {
     let answer =
         timeout(STATEMENT_LIMIT, client.simple_query(statements)).await.map_err(|_| "no answer in time")?;

@@ -1,4 +1,4 @@
-//! The clients that transfer money: they reconnect until stopped, and remember what was answered.
+//! The clients that transfer money. They reconnect until stopped and record which commits were acknowledged.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,23 +12,23 @@ use super::pace::Pace;
 use super::reader::{Reader, Reads};
 use super::{ACCOUNTS, BRANCHES, TELLERS, try_connect_to};
 
-/// Pause when nobody answers at an endpoint.
+/// The pause after a failed connection attempt.
 const RECONNECT_PAUSE: Duration = Duration::from_millis(50);
-/// How long a client may take to end when told to.
+/// How long a client may take to stop.
 const STOP_LIMIT: Duration = Duration::from_secs(60);
 
-/// What one client knows of its transfers.
+/// One client's record of its transfers.
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
-    /// Sequence numbers whose COMMIT was answered.
+    /// Sequence numbers whose COMMIT was acknowledged.
     pub(super) acked: BTreeSet<i64>,
-    /// Sequence numbers that were begun and not answered: they may be there or not.
+    /// Sequence numbers that were started but not acknowledged. They may or may not have committed.
     pub(super) open: BTreeSet<i64>,
-    /// Errors that an engine answered, by SQLSTATE.
+    /// The number of errors that engines returned, by SQLSTATE.
     refused: BTreeMap<String, u64>,
 }
 
-/// Where engines may be found: ports of this machine, of which one answers at a time.
+/// The local ports on which an engine may be listening. Only one has a writer at a time.
 #[derive(Debug, Clone)]
 pub(super) struct Endpoints {
     ports: Arc<[u16]>,
@@ -36,8 +36,7 @@ pub(super) struct Endpoints {
 }
 
 impl Endpoints {
-    /// A connection to the endpoint whose turn it is. When nobody is there: none, after a pause, and the next one has
-    /// its turn.
+    /// Connects to the current endpoint. On failure, advances to the next endpoint, pauses and returns `None`.
     pub(super) async fn connect(&mut self) -> Option<(u16, Client)> {
         let port = self.ports[self.next % self.ports.len()];
         match try_connect_to(port).await {
@@ -51,20 +50,20 @@ impl Endpoints {
     }
 }
 
-/// Who works at a bank.
+/// The client counts and timeout of a bank workload.
 #[derive(Debug, Clone, Copy)]
 pub struct Crew {
-    /// Number of the first transferring client; no two loads of one bank may share a number, nor reach 64.
+    /// The number of the first transferring client. Client numbers must be below 64 and unique among the loads of one bank.
     pub first: i32,
-    /// Clients that transfer.
+    /// The number of clients that transfer money.
     pub tellers: i32,
-    /// Clients that read.
+    /// The number of read-only clients.
     pub readers: i32,
-    /// How long one transfer, or one snapshot, may take before a client gives its connection up and asks elsewhere.
+    /// How long a transfer or snapshot read may take before the client drops its connection and reconnects.
     pub patience: Duration,
 }
 
-/// A running load.
+/// A running bank workload.
 pub struct Load {
     stop: Arc<AtomicBool>,
     pace: Arc<Pace>,
@@ -72,18 +71,18 @@ pub struct Load {
     readers: Vec<JoinHandle<Reads>>,
 }
 
-/// What the clients remember when all have stopped.
+/// The combined records of all clients after they have stopped.
 #[derive(Debug)]
 pub struct Outcome {
     pub(super) ledgers: BTreeMap<i32, Ledger>,
-    /// What the readers saw.
+    /// The results of the read-only clients.
     pub reads: Reads,
-    /// Statements, connections or waits that failed.
+    /// The number of failed statements, lost connections and timeouts.
     pub errors: u64,
 }
 
 impl Load {
-    /// Starts the crew against the engines at `ports`.
+    /// Starts the clients against the engines at `ports`.
     #[must_use]
     pub fn start(ports: &[u16], crew: Crew) -> Load {
         let (stop, pace) = (Arc::new(AtomicBool::new(false)), Arc::new(Pace::default()));
@@ -109,13 +108,13 @@ impl Load {
         Load { stop, pace, tellers, readers }
     }
 
-    /// Acknowledgements as they come.
+    /// Returns the live commit statistics.
     #[must_use]
     pub fn pace(&self) -> &Arc<Pace> {
         &self.pace
     }
 
-    /// Waits until `more` further transfers were acknowledged; false when they were not within `patience`.
+    /// Waits until `more` further transfers are acknowledged. Returns false if that takes longer than `patience`.
     pub async fn wait_for(&self, more: u64, patience: Duration) -> bool {
         let (target, deadline) = (self.pace.acks() + more, Instant::now() + patience);
         while self.pace.acks() < target && Instant::now() < deadline {
@@ -124,10 +123,10 @@ impl Load {
         self.pace.acks() >= target
     }
 
-    /// Lets each client end its work and collects what they know.
+    /// Lets each client finish its current work and collects the clients' records.
     ///
     /// # Panics
-    /// When a client hangs or panicked: then nothing can be said about the bank.
+    /// If a client hangs or has panicked, because the bank can then not be verified.
     pub async fn stop(self) -> Outcome {
         self.stop.store(true, Ordering::SeqCst);
         let mut ledgers = BTreeMap::new();
@@ -146,7 +145,7 @@ impl Load {
 }
 
 impl Outcome {
-    /// Adds what another load's clients know; their numbers must differ.
+    /// Merges the outcome of another load, whose client numbers must be different.
     #[must_use]
     pub fn and(mut self, other: Outcome) -> Outcome {
         self.ledgers.extend(other.ledgers);
@@ -155,7 +154,8 @@ impl Outcome {
         self
     }
 
-    /// Errors that engines answered to transfers, by SQLSTATE; lost connections and waits have none.
+    /// Returns the number of errors that engines returned to transfers, by SQLSTATE. Lost connections and timeouts are not
+    /// included.
     #[must_use]
     pub fn refused(&self) -> BTreeMap<String, u64> {
         let mut all = BTreeMap::new();
@@ -165,14 +165,14 @@ impl Outcome {
         all
     }
 
-    /// Transfers acknowledged.
+    /// Returns the number of acknowledged transfers.
     #[must_use]
     pub fn acked(&self) -> usize {
         self.ledgers.values().map(|ledger| ledger.acked.len()).sum()
     }
 }
 
-/// One client.
+/// A client that transfers money.
 struct Teller {
     number: i32,
     endpoints: Endpoints,
@@ -198,7 +198,7 @@ impl Teller {
         ledger
     }
 
-    /// Transfers until stopped. An error without a reason is a wait that took too long.
+    /// Runs transfers until stopped. `Err(None)` means a timeout.
     async fn serve(
         &mut self,
         client: &Client,
@@ -223,7 +223,7 @@ impl Teller {
     }
 }
 
-/// What one transfer moves between whom.
+/// The randomly chosen teller, branch, account and amount of one transfer.
 struct Draw {
     tid: i32,
     bid: i32,
@@ -277,7 +277,7 @@ impl Statements {
     }
 }
 
-/// A small generator (SplitMix64): runs differ by the machine's timing, not by chance.
+/// A small SplitMix64 generator with fixed seeds, so that runs differ only in timing.
 struct Random(u64);
 
 impl Random {

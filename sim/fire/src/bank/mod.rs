@@ -1,20 +1,19 @@
-//! The bank of TPC-B over real connections, with a memory of every transaction that was acknowledged, and readers who
-//! check what they see.
+//! A TPC-B workload over real connections. It records every acknowledged transaction, and its readers check each snapshot.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`load`] | the clients that transfer, and what they remember |
-//! | [`reader`] | the clients that only read |
-//! | [`pace`] | acknowledgements as they come: how many, and the longest time without one |
-//! | [`verdict`] | the bank compared with what its clients know |
+//! | [`load`] | the clients that transfer money, and their records |
+//! | [`reader`] | the read-only clients |
+//! | [`pace`] | the number of acknowledged commits and the longest gap between them |
+//! | [`verdict`] | comparison of the tables with the clients' records |
 //!
-//! Each transfer adds one amount to an account, a teller and a branch, adds one row to the history that carries the
-//! client's number and a sequence number, and notes that number as the client's last. Whatever happens to the cluster,
-//! - the sums of accounts, tellers and branches agree in every snapshot, and at the end with the history's,
-//! - each acknowledged transfer is in the history, once,
-//! - one whose answer was lost is there once or not at all,
-//! - nothing is in the history that no client sent,
-//! - no snapshot is older than an acknowledgement from before it was taken, or than the reader's snapshot before it.
+//! Each transfer adds one amount to an account, a teller and a branch, inserts a history row with the client's number and a
+//! sequence number, and stores that sequence number as the client's latest. Under any fault:
+//! - the sums of accounts, tellers and branches agree in every snapshot, and at the end also with the history's sum,
+//! - each acknowledged transfer is in the history exactly once,
+//! - a transfer whose response was lost is in the history at most once,
+//! - the history contains only transfers that a client sent,
+//! - a snapshot includes every commit acknowledged before it was taken, and is not older than the reader's previous snapshot.
 
 use std::time::{Duration, Instant};
 
@@ -33,12 +32,12 @@ pub use verdict::Verdict;
 const BRANCHES: i32 = 4;
 const TELLERS: i32 = 40;
 const ACCOUNTS: i32 = 4000;
-/// Client numbers are below this.
+/// The exclusive upper bound of client numbers.
 const CLIENTS_MAX: i32 = 64;
-/// How long a connection may take until it can be used. A paused engine's port still accepts.
+/// The connection timeout. It is needed because a paused engine's port still accepts TCP connections.
 const CONNECT_LIMIT: Duration = Duration::from_secs(3);
 
-/// A connection to the writer at a port of this machine; `None` when nobody answers there, or a replica.
+/// Connects to the writer on a local port. Returns `None` if there is no response or the engine is a replica.
 pub async fn try_connect_to(port: u16) -> Option<Client> {
     attempt(port, "read-write").await
 }
@@ -52,12 +51,12 @@ async fn attempt(port: u16, wanted: &str) -> Option<Client> {
     Some(client)
 }
 
-/// A connection to the first writer that answers at one of these ports, waiting at most `patience`.
+/// Connects to the first writer that responds on one of `ports`, waiting at most `patience`.
 pub async fn connect_within(ports: &[u16], patience: Duration) -> Option<Client> {
     first_within(ports, "read-write", patience).await
 }
 
-/// A connection to whatever engine answers at a port, writer or replica, waiting at most `patience`.
+/// Connects to the engine on `port`, whether writer or replica, waiting at most `patience`.
 pub async fn connect_to_any(port: u16, patience: Duration) -> Option<Client> {
     first_within(&[port], "any", patience).await
 }
@@ -118,7 +117,7 @@ async fn fill(
     Ok(())
 }
 
-/// Sums of a snapshot: accounts, tellers, branches.
+/// Returns the balance totals of accounts, tellers and branches.
 async fn balances(client: &Client) -> Result<[i64; 3], Error> {
     Ok([
         sum(client, "bank_accounts", "abalance").await?,

@@ -1,4 +1,4 @@
-//! Acknowledgements as they come: how many, each client's last, and the longest time without any.
+//! Live commit statistics: the number of acknowledgements, each client's latest, and the longest gap between them.
 
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use super::CLIENTS_MAX;
 
-/// Shared by all clients of a load, and by whoever watches it.
+/// Commit statistics, shared by all clients of a load and by the test driver.
 #[derive(Debug)]
 pub struct Pace {
     acks: AtomicU64,
     errors: AtomicU64,
-    /// By client: the last sequence number that was acknowledged.
+    /// The last acknowledged sequence number of each client.
     latest: [AtomicI64; CLIENTS_MAX as usize],
     gaps: Mutex<Gaps>,
 }
@@ -19,7 +19,7 @@ pub struct Pace {
 #[derive(Debug)]
 struct Gaps {
     last: Instant,
-    /// Since when commits must go on; none while they need not.
+    /// The time since which commits are expected to succeed, or `None` while they are not.
     due_since: Option<Instant>,
     longest: Duration,
     longest_due: Duration,
@@ -51,19 +51,19 @@ impl Default for Pace {
 }
 
 impl Pace {
-    /// Transfers acknowledged so far.
+    /// Returns the number of transfers acknowledged so far.
     #[must_use]
     pub fn acks(&self) -> u64 {
         self.acks.load(Ordering::SeqCst)
     }
 
-    /// Statements, connections or waits of the clients that failed so far.
+    /// Returns the number of failed statements, lost connections and timeouts so far.
     #[must_use]
     pub fn errors(&self) -> u64 {
         self.errors.load(Ordering::SeqCst)
     }
 
-    /// Says whether commits must go on from now, so that the time without one counts.
+    /// Sets whether commits are expected from now on. Only then does a gap count as overdue.
     pub fn expect_commits(&self, expected: bool) {
         let mut gaps = self.gaps();
         let now = Instant::now();
@@ -71,13 +71,13 @@ impl Pace {
         gaps.due_since = expected.then(|| gaps.due_since.unwrap_or(now));
     }
 
-    /// How long now no commit has come although one was due.
+    /// Returns how long commits have currently been expected without one being acknowledged.
     #[must_use]
     pub fn overdue(&self) -> Duration {
         self.gaps().due(Instant::now())
     }
 
-    /// The longest time without a commit, and the longest while commits had to go on.
+    /// Returns the longest gap between commits, and the longest gap while commits were expected.
     #[must_use]
     pub fn longest(&self) -> (Duration, Duration) {
         let gaps = self.gaps();
@@ -97,7 +97,7 @@ impl Pace {
         gaps.last = now;
     }
 
-    /// By client: what a snapshot that is taken from now on must contain.
+    /// Returns, for each client, the sequence number that any later snapshot must contain.
     pub(super) fn latest(&self) -> Vec<i64> {
         self.latest.iter().map(|seq| seq.load(Ordering::SeqCst)).collect()
     }

@@ -1,5 +1,5 @@
-//! A client that reads snapshots, over whichever engine answers, and checks each against itself, against what had been
-//! acknowledged before it was taken, and against the one it saw before.
+//! A read-only client. It checks that each snapshot is consistent, includes all commits acknowledged before it was taken, and is
+//! not older than the previous snapshot.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,23 +11,23 @@ use super::load::Endpoints;
 use super::pace::Pace;
 use super::{CLIENTS_MAX, balances, sum};
 
-/// Between two snapshots: readers are there to look, not to be the load.
+/// The pause between two snapshots, so that readers add little load.
 const PAUSE: Duration = Duration::from_millis(20);
-/// Every so many snapshots the history is summed too, which grows with the run.
+/// Only every Nth snapshot also sums the history table, because that table keeps growing.
 const HISTORY_EVERY: u64 = 25;
-/// Descriptions kept of each kind of finding.
+/// The number of example failures that each reader records.
 const KEPT: usize = 5;
 
-/// What readers saw.
+/// The results of the readers' snapshot checks.
 #[derive(Debug, Default)]
 pub struct Reads {
-    /// Snapshots read to their end.
+    /// The number of snapshots read completely.
     pub snapshots: u64,
     /// Snapshots whose sums did not agree.
     pub wrong_sums: u64,
-    /// Snapshots that lacked what had been acknowledged before, or what the same reader had seen before.
+    /// The number of snapshots that lacked a commit which was already acknowledged, or which the same reader had already seen.
     pub stale: u64,
-    /// What some of these looked like.
+    /// Descriptions of some of the failed checks.
     pub examples: Vec<String>,
 }
 
@@ -47,7 +47,7 @@ impl Reads {
     }
 }
 
-/// One reading client.
+/// A read-only client.
 pub(super) struct Reader {
     pub(super) endpoints: Endpoints,
     pub(super) stop: Arc<AtomicBool>,

@@ -1,4 +1,4 @@
-//! The bank compared with what its clients know.
+//! Compares the bank's tables with the clients' records.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -8,29 +8,30 @@ use tokio_postgres::{Client, Error};
 use super::load::Outcome;
 use super::{balances, sum};
 
-/// What became of the transfers, as the bank's tables tell it.
+/// The result of comparing the bank's tables with the transfers that the clients sent.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Verdict {
-    /// Transfers whose COMMIT was answered.
+    /// The number of transfers whose COMMIT was acknowledged.
     pub acked: u64,
-    /// Transfers whose answer was lost: they may be there or not.
+    /// The number of transfers whose response was lost. They may or may not have committed.
     pub unknown: u64,
-    /// Those of them that are there.
+    /// The number of `unknown` transfers that did commit.
     pub unknown_there: u64,
-    /// Acknowledged and not there, as client and sequence number.
+    /// Acknowledged transfers that are missing from the history, as (client, sequence number).
     pub lost: Vec<(i32, i64)>,
-    /// There more than once.
+    /// Transfers that appear in the history more than once.
     pub duplicated: Vec<(i32, i64)>,
-    /// There, and never sent.
+    /// Transfers in the history that no client sent.
     pub strange: Vec<(i32, i64)>,
-    /// Clients whose row is at another number than their last transfer in the history: client, row, history.
+    /// Clients whose `bank_clients` row disagrees with their last transfer in the history, as (client, sequence number in the row,
+    /// sequence number in the history).
     pub torn: Vec<(i32, i64, i64)>,
-    /// Accounts, tellers, branches, history.
+    /// The totals of accounts, tellers, branches and history.
     pub sums: [i64; 4],
 }
 
 impl Verdict {
-    /// Nothing is lost, twice, invented, half done or wrong.
+    /// Whether the sums agree and no transfer is lost, duplicated, unsent or partly applied.
     #[must_use]
     pub fn is_clean(&self) -> bool {
         self.lost.is_empty()
@@ -46,7 +47,7 @@ impl Verdict {
         self.sums.iter().all(|sum| *sum == self.sums[0])
     }
 
-    /// The transfers of one client: what it knows against what is there.
+    /// Compares one client's record with its transfers in the history (`seen`).
     fn judge(&mut self, number: i32, acked: &BTreeSet<i64>, open: &BTreeSet<i64>, seen: &BTreeSet<i64>) {
         self.acked += acked.len() as u64;
         self.unknown += open.len() as u64;
@@ -74,7 +75,7 @@ impl fmt::Display for Verdict {
 }
 
 impl Outcome {
-    /// Reads the bank and compares it with what the clients know.
+    /// Reads the bank's tables and compares them with the clients' records.
     pub async fn verdict(&self, client: &Client) -> Result<Verdict, Error> {
         client.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ").await?;
         let mut verdict = Verdict::default();

@@ -1,4 +1,4 @@
-//! One proxied connection: a pump each way, ended together.
+//! One proxied connection, with a pump for each direction. Both directions end together.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use super::fault::{Fault, Way};
 use super::pump::{self, Pump};
 use super::{Counters, reset};
 
-/// How long connecting to the process behind may take; on loopback it is refused at once or there.
+/// The timeout for connecting to the target. On loopback a connection succeeds or is refused immediately.
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 
 /// Marks a connection in which a bit was flipped, until it ends.
@@ -23,7 +23,7 @@ pub(super) struct Taint {
 }
 
 impl Taint {
-    /// A bit was flipped.
+    /// Records that a bit was flipped.
     pub(super) fn flip(&self) {
         self.counters.flips.fetch_add(1, Ordering::SeqCst);
         if !self.set.swap(true, Ordering::SeqCst) {
@@ -40,7 +40,7 @@ impl Drop for Taint {
     }
 }
 
-/// Serves a connection until one side ends it, or a fault does.
+/// Proxies a connection until either side closes it or a fault resets it.
 pub(super) async fn run(
     mut client: TcpStream,
     target: SocketAddr,
@@ -50,7 +50,7 @@ pub(super) async fn run(
 ) {
     let connected = tokio::time::timeout(CONNECT_LIMIT, TcpStream::connect(target)).await;
     let Ok(Ok(mut target)) = connected else {
-        // Nobody is there. A client that connected straight would have been refused.
+        // The target is not listening. Reset the client, since a direct connection would have been refused.
         reset(&client);
         return;
     };

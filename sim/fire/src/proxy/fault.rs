@@ -1,54 +1,54 @@
-//! What a link can do to the bytes that pass through it.
+//! The network faults that a proxy can inject.
 
 use std::fmt;
 use std::time::Duration;
 
-/// The state of a link, switched at run time. It holds for connections that exist and for new ones.
+/// The current fault of a link, switchable at run time. It applies to both existing and new connections.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Fault {
-    /// Passes everything at once.
+    /// No fault: data is forwarded immediately.
     #[default]
     None,
-    /// Each read of the proxy arrives an exponentially distributed time later, in order.
+    /// Delays each chunk that the proxy reads by an exponentially distributed time, preserving order.
     Delay {
-        /// Mean of that time.
+        /// The mean delay.
         mean: Duration,
     },
-    /// Loss as what TCP makes of it: nothing arrives for a while, and then the connection is reset.
+    /// Packet loss as it appears over TCP: the connection stalls for a while and is then reset.
     Loss {
-        /// Chance that a read of the proxy (up to 16 KiB) meets it, in hundredths.
+        /// The probability, in percent, that a chunk (up to 16 KiB) triggers the loss.
         percent: u8,
         /// How long the connection stalls before it is reset.
         stall: Duration,
     },
-    /// Connections are accepted and kept, but bytes of these ways wait until the fault is over.
+    /// Connections are accepted and stay open, but data in the given directions is held until the fault ends.
     HalfOpen(Silence),
-    /// Bytes trickle.
+    /// Limits the bandwidth.
     Slow {
-        /// Bytes per second, each way of each connection.
+        /// Bytes per second, for each direction of each connection.
         bytes_per_second: u64,
     },
-    /// Connections are reset, new ones as soon as they are made.
+    /// Resets existing connections, and new ones as soon as they are accepted.
     Reset,
-    /// One bit is flipped now and then. Whoever receives it must close the connection.
+    /// Occasionally flips one bit. The receiver must close the connection.
     Corrupt {
-        /// Mean distance of two flipped bits, in bytes.
+        /// The mean distance between two flipped bits, in bytes.
         every_bytes: u64,
     },
 }
 
-/// Which ways are silent.
+/// The directions that a half-open link blocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Silence {
-    /// What is sent to the process behind the proxy.
+    /// Data sent to the proxied process.
     ToTarget,
-    /// What that process answers.
+    /// Data sent by the proxied process.
     FromTarget,
-    /// Both.
+    /// Data in both directions.
     Both,
 }
 
-/// Which way bytes go.
+/// The direction of data through the proxy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Way {
     ToTarget,
@@ -56,7 +56,7 @@ pub(super) enum Way {
 }
 
 impl Fault {
-    /// Whether bytes of this way wait.
+    /// Whether this fault blocks data in the direction `way`.
     pub(super) fn silences(self, way: Way) -> bool {
         match self {
             Fault::HalfOpen(Silence::Both) => true,
@@ -66,7 +66,7 @@ impl Fault {
         }
     }
 
-    /// Its kind, for counting.
+    /// Returns the label under which the report counts this fault.
     #[must_use]
     pub fn kind(self) -> &'static str {
         match self {

@@ -1,14 +1,14 @@
-//! A TCP proxy in front of one process, which commits the faults of a network.
+//! A TCP proxy for one process, which injects network faults.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`fault`] | what a link can do to bytes |
+//! | [`fault`] | the kinds of faults |
 //! | [`connection`] | one proxied connection |
-//! | [`pump`] | one way of it |
+//! | [`pump`] | one direction of a connection |
 //!
-//! What must hold: bytes of a connection arrive in order, whole and unchanged, or the connection ends; the one exception is
-//! [`Fault::Corrupt`], and every connection that it touched is counted until it ends ([`Proxy::tainted`]). A fault that
-//! is over leaves no trace on connections made afterwards.
+//! Invariants: a connection's bytes arrive in order, complete and unchanged, or the connection ends. The only exception is
+//! [`Fault::Corrupt`], and each connection that it corrupts is counted until it closes ([`Proxy::tainted`]). A fault that has
+//! ended does not affect later connections.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ mod tests;
 
 pub use fault::{Fault, Silence};
 
-/// What a proxy has done.
+/// A proxy's activity counters.
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     /// Connections accepted.
@@ -36,11 +36,11 @@ pub(crate) struct Counters {
     pub(crate) resets: AtomicU64,
     /// Bits flipped.
     pub(crate) flips: AtomicU64,
-    /// Connections open now that had a bit flipped.
+    /// The number of open connections in which a bit was flipped.
     pub(crate) tainted: AtomicU64,
 }
 
-/// A proxy; it ends, with all its connections, when dropped.
+/// A fault-injecting TCP proxy. Dropping it closes the listener and all connections.
 #[derive(Debug)]
 pub struct Proxy {
     fault: watch::Sender<Fault>,
@@ -49,7 +49,7 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    /// Listens on `listen` for `target`. Randomness comes from `seed`. To be called on a runtime.
+    /// Listens on `listen` and forwards to `target`, with randomness from `seed`. Must be called on a Tokio runtime.
     pub async fn start(listen: SocketAddr, target: SocketAddr, seed: u64) -> std::io::Result<Proxy> {
         let listener = TcpListener::bind(listen).await?;
         let (fault, rules) = watch::channel(Fault::None);
@@ -58,24 +58,24 @@ impl Proxy {
         Ok(Proxy { fault, counters, serving })
     }
 
-    /// Switches the link's state.
+    /// Sets the link's current fault.
     pub fn set(&self, fault: Fault) {
         self.fault.send_replace(fault);
     }
 
-    /// Connections open now that had a bit flipped: whoever received it has not closed them yet.
+    /// Returns the number of corrupted connections that the receiver has not closed yet.
     #[must_use]
     pub fn tainted(&self) -> u64 {
         self.counters.tainted.load(Ordering::SeqCst)
     }
 
-    /// Bits flipped so far.
+    /// Returns the number of bits flipped so far.
     #[must_use]
     pub fn flips(&self) -> u64 {
         self.counters.flips.load(Ordering::SeqCst)
     }
 
-    /// Connections accepted, and those that the proxy reset.
+    /// Returns the numbers of connections that the proxy has accepted and reset.
     #[must_use]
     pub fn connections(&self) -> (u64, u64) {
         (self.counters.connections.load(Ordering::SeqCst), self.counters.resets.load(Ordering::SeqCst))
@@ -104,7 +104,7 @@ async fn serve(
                     let (rules, counters, rng) = (rules.clone(), Arc::clone(&counters), rng.fork());
                     connections.spawn(connection::run(client, target, rules, counters, rng));
                 }
-                // Out of file descriptors, for a moment.
+                // The process is temporarily out of file descriptors.
                 Err(_) => tokio::time::sleep(std::time::Duration::from_millis(50)).await,
             },
             Some(_) = connections.join_next() => {}
@@ -112,8 +112,8 @@ async fn serve(
     }
 }
 
-/// Ends a connection as a crashed machine does: with RST, whatever was on its way being lost.
+/// Makes the connection close with RST, as a crashed machine would, discarding data in flight.
 fn reset(stream: &TcpStream) {
-    // A socket that cannot be told is closed in the ordinary way when dropped.
+    // If setting the option fails, the socket is closed normally when dropped.
     let _ = stream.set_zero_linger();
 }

@@ -1,5 +1,5 @@
-//! One way of a connection: what is read goes into a short queue with the time at which it is due; what is due is
-//! written. So a delay delays, and does not divide the throughput.
+//! Forwards one direction of a connection. Each chunk waits in a short queue until its delivery time, so that a delay adds latency
+//! without dividing the throughput.
 
 use std::time::Duration;
 
@@ -12,16 +12,16 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::connection::Taint;
 use super::fault::{Fault, Way};
 
-/// Bytes of one read.
+/// The maximum size of one read, in bytes.
 const READ_BYTES: usize = 16 * 1024;
-/// Reads on their way: with [`READ_BYTES`] what a sender can have in flight behind a slow link.
+/// The number of queued chunks. Multiplied by [`READ_BYTES`], it bounds the data in flight on a slow link.
 const IN_FLIGHT: usize = 8;
 
-/// The connection is over: a side broke it, or a fault did. Both sides are to be reset.
+/// The connection was broken by a peer or by a fault. Both sides must be reset.
 #[derive(Debug)]
 pub(super) struct Broken;
 
-/// One way of a connection.
+/// The forwarder for one direction of a connection.
 pub(super) struct Pump<'a> {
     pub(super) way: Way,
     pub(super) rules: watch::Receiver<Fault>,
@@ -57,7 +57,7 @@ impl Pump<'_> {
         }
     }
 
-    /// What the fault of now does to `bytes`; returns by how much it makes them later than what went before.
+    /// Applies the current fault to `bytes` and returns their delay relative to the previous chunk.
     async fn suffer(&mut self, bytes: &mut [u8]) -> Result<Duration, Broken> {
         let fault = *self.rules.borrow();
         match fault {
@@ -88,7 +88,7 @@ async fn deliver(
     mut rules: watch::Receiver<Fault>,
 ) -> Result<(), Broken> {
     while let Some((at, bytes)) = due.recv().await {
-        // A link that is healed delivers at once.
+        // Once the fault is cleared, deliver immediately.
         while *rules.borrow_and_update() != Fault::None && Instant::now() < at {
             tokio::select! {
                 () = sleep_until(at) => {}
@@ -97,12 +97,12 @@ async fn deliver(
         }
         to.write_all(&bytes).await.map_err(|_| Broken)?;
     }
-    // The peer may have gone meanwhile.
+    // The peer may have closed the connection already.
     let _ = to.shutdown().await;
     Ok(())
 }
 
-/// Resolves when the link's state is such.
+/// Resolves when the link's fault satisfies `such`.
 pub(super) async fn wait_for(mut rules: watch::Receiver<Fault>, such: impl Fn(Fault) -> bool) {
     if rules.wait_for(|fault| such(*fault)).await.is_err() {
         // The proxy is being dropped, and the connection with it.

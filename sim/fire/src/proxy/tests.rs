@@ -1,4 +1,4 @@
-//! Each fault shown on a plain echo server.
+//! Tests each proxy fault against an echo server.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -10,9 +10,9 @@ use tokio::time::timeout;
 use super::*;
 
 const ANY: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(std::net::Ipv4Addr::LOCALHOST), 0);
-/// Long enough on a busy machine; nothing waits so long unless it fails.
+/// A timeout generous enough for a busy machine. Only a failing test waits this long.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Long enough to see that nothing comes.
+/// How long to wait before concluding that no data arrives.
 const SILENCE: Duration = Duration::from_millis(200);
 
 async fn echo_server() -> SocketAddr {
@@ -34,7 +34,7 @@ async fn free_port() -> SocketAddr {
     TcpListener::bind(ANY).await.expect("a port").local_addr().expect("address")
 }
 
-/// A proxy in front of an echo server, and a connection that has echoed once.
+/// Returns a proxy for an echo server, and a connection that has echoed once.
 async fn echoing() -> (Proxy, SocketAddr, TcpStream) {
     let listen = free_port().await;
     let proxy = Proxy::start(listen, echo_server().await, 1).await.expect("listens");
@@ -50,7 +50,7 @@ async fn echo(stream: &mut TcpStream, bytes: &[u8]) -> std::io::Result<Vec<u8>> 
     Ok(back)
 }
 
-/// The connection ends without another byte.
+/// Whether the connection closes without delivering more data.
 async fn ends(stream: &mut TcpStream) -> bool {
     let read = timeout(PATIENCE, stream.read(&mut [0; 64])).await.expect("in time");
     matches!(read, Ok(0) | Err(_))
@@ -87,7 +87,7 @@ async fn delay_makes_later_and_keeps_the_order() {
     for n in 0..20u8 {
         assert_eq!(echo(&mut stream, &[n]).await.expect("echoes"), [n]);
     }
-    // 40 delays of a mean of 40 ms; the generator's own test holds its mean.
+    // There are 40 delays with a mean of 40 ms. The generator's own test checks the mean.
     assert!(started.elapsed() > Duration::from_millis(400), "{:?}", started.elapsed());
 }
 
@@ -109,7 +109,7 @@ async fn slow_takes_its_time() {
     proxy.set(Fault::Slow { bytes_per_second: 20_000 });
     let started = Instant::now();
     echo(&mut stream, &[0; 5_000]).await.expect("echoes");
-    // Each way takes a quarter of a second.
+    // Each direction takes a quarter of a second.
     assert!(started.elapsed() >= Duration::from_millis(500), "{:?}", started.elapsed());
 }
 
@@ -180,7 +180,7 @@ async fn corruption_flips_single_bits_and_is_counted_until_the_connection_ends()
     let sent = [0u8; 64];
     let back = echo(&mut stream, &sent).await.expect("echoes");
     let flipped: u32 = back.iter().map(|byte| byte.count_ones()).sum();
-    // One bit for each read of the proxy; the same one flipped back would be none.
+    // The proxy flips at most one bit per read. Two flips of the same bit cancel out.
     assert!(u64::from(flipped) <= proxy.flips() && flipped % 2 == proxy.flips() as u32 % 2, "{flipped}");
     assert!(proxy.flips() >= 2);
     assert_eq!(proxy.tainted(), 1);
