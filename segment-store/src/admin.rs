@@ -1,5 +1,5 @@
-//! A client for tools that look at a storage node from outside: one connection, one request at a time, each within a
-//! time limit. It changes nothing of what the node keeps.
+//! A client for tools that inspect a storage node. It uses one connection and sends one request at a time, each with a timeout. It
+//! does not modify the node's data.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -12,28 +12,28 @@ use sextant_redo::{ClusterId, DecodeError, Lsn, NodeId, PageId, RecordLinks, Seg
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
 
-/// Why a node gave no answer. The node is as it was.
+/// Why an admin request failed. The node's state is unchanged.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum AdminError {
-    /// The connection, or the time limit.
+    /// The connection failed or timed out.
     #[error(transparent)]
     Net(#[from] NetError),
-    /// The answer cannot be read.
+    /// The reply could not be decoded.
     #[error("malformed answer: {0}")]
     Malformed(#[from] DecodeError),
-    /// The node refused.
+    /// The node rejected the request.
     #[error(transparent)]
     Refused(SegmentError),
-    /// It answered something else than was asked for.
+    /// The reply's type does not match the request.
     #[error("unexpected answer of kind {kind}")]
     Unexpected {
-        /// Its frame kind.
+        /// The frame kind of the reply.
         kind: u8,
     },
 }
 
-/// A connection to one node. After an error other than a refusal it is of no more use: connect again.
+/// A connection to one storage node. After any error other than `Refused`, the caller must reconnect.
 #[derive(Debug)]
 pub struct AdminClient {
     read: FrameReader<ReadHalf>,
@@ -43,7 +43,8 @@ pub struct AdminClient {
 }
 
 impl AdminClient {
-    /// Connects to `node` of `cluster`, and makes sure that it is that one. `patience` bounds this and every request.
+    /// Connects to `addr` and verifies that the peer is `node` of `cluster`. `patience` is the timeout for connecting and for each
+    /// request.
     pub async fn connect(
         addr: SocketAddr,
         cluster: ClusterId,
@@ -66,8 +67,8 @@ impl AdminClient {
         }
     }
 
-    /// The newest image of `page` at or below `read_point`, sealed; refused unless the segment is complete to
-    /// `required_scl`. [`PAGE_SIZE`](sextant_redo::PAGE_SIZE) bytes, unchecked.
+    /// Reads `page` as of `read_point`. Returns [`PAGE_SIZE`](sextant_redo::PAGE_SIZE) bytes whose checksum is set but has not
+    /// been verified. The node rejects the request unless the segment is complete up to `required_scl`.
     pub async fn read_page(
         &mut self,
         segment: SegmentId,
@@ -82,7 +83,7 @@ impl AdminClient {
         }
     }
 
-    /// Links of the first records, at most `max_records`, of the segment's unbroken chain above `after`.
+    /// Returns the chain links of up to `max_records` records that follow `after` in the segment's gap-free log.
     pub async fn read_chain(
         &mut self,
         segment: SegmentId,
@@ -96,8 +97,8 @@ impl AdminClient {
         }
     }
 
-    /// Batches, one behind the other, that hold records in `(after, up_to]`, until they reach `max_bytes`; and the LSN of
-    /// the last record among them.
+    /// Returns the concatenated batches that hold records in `(after, up_to]`, stopping once they reach `max_bytes`, and the LSN
+    /// of their last record.
     pub async fn read_log(
         &mut self,
         segment: SegmentId,
@@ -111,7 +112,7 @@ impl AdminClient {
         }
     }
 
-    /// Has the copy archive what it has of the log, if it is the one that does so: see [`Request::Archive`].
+    /// Makes the segment archive its log now, if it is its protection group's archiver. See [`Request::Archive`].
     pub async fn archive(&mut self, segment: SegmentId) -> Result<SegmentState, AdminError> {
         match self.call(&Request::Archive { segment }).await? {
             Reply::State(state) => Ok(state),

@@ -1,5 +1,5 @@
-//! Admits requests: the core ([`crate::core::Store`]) decides, and this does what it decides. Entries are queued for the log,
-//! reads are served, appends for whose records memory has no room are held back and admitted later.
+//! Request admission: carries out the actions that the core ([`crate::core::Store`]) chooses for each request. It queues log
+//! entries, dispatches reads, and delays appends while the in-memory record index is full.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -19,7 +19,7 @@ use crate::metrics::METRICS;
 use crate::node::Segments;
 use crate::server::{ReadServer, Replies};
 
-/// See the module.
+/// Passes requests to the core and performs the resulting actions.
 pub(crate) struct Admission {
     pub(crate) context: Rc<Context>,
     pub(crate) segments: Segments,
@@ -27,13 +27,13 @@ pub(crate) struct Admission {
     pub(crate) replies: Rc<Replies>,
     pub(crate) reads: Rc<ReadServer>,
     pub(crate) materializer_wake: Rc<Notify>,
-    /// Kept between requests, so that none allocates its own.
+    /// A buffer that is reused between requests to avoid allocation.
     pub(crate) actions: RefCell<Vec<Action>>,
 }
 
 impl Admission {
-    /// Takes a request, and replies at once or later, in no order. The caller flushes replies that are ready at once
-    /// ([`Replies::flush`]): one read of a socket may bring many requests.
+    /// Handles a request. Replies may be immediate or deferred and are not ordered. The caller flushes immediate replies
+    /// ([`Replies::flush`]), because one socket read may deliver many requests.
     pub(crate) fn on_request(&self, ticket: Ticket, request: Request) {
         let append = match &request {
             Request::Append(append) => Some(append.clone()),
@@ -64,7 +64,7 @@ impl Admission {
         actions
     }
 
-    /// Does what the core decided.
+    /// Performs an action that the core returned.
     pub(crate) fn perform(&self, action: Action) {
         match action {
             Action::Reply(ticket, reply) => {
@@ -86,8 +86,8 @@ impl Admission {
         }
     }
 
-    /// True when memory has room for the records of a batch. A tail makes no pages, so it indexes no records; and an opening
-    /// cannot end without the log of the writer before it.
+    /// Whether the record index has room for a batch. Always true for a tail segment, which indexes no records, and for log of the
+    /// previous writer that is needed to finish opening the volume.
     fn has_room(&self, header: &BatchHeader) -> bool {
         let segments = self.segments.borrow();
         let Some(slot) = segments.segments().get(&header.segment) else { return true };
@@ -96,19 +96,20 @@ impl Admission {
             || self.queue.backpressure.borrow().admits(segments.pending_records(), header.records as usize)
     }
 
-    /// True when an append to this segment would be admitted at once. Asked before log is fetched from a peer.
+    /// Whether an append to this segment would be admitted immediately. Checked before fetching log from a peer.
     pub(crate) fn takes_log(&self, segment: SegmentId) -> bool {
         let segments = self.segments.borrow();
         let tail = segments.segments().get(&segment).is_some_and(|slot| !slot.segment.kind().is_full());
         tail || self.queue.backpressure.borrow().admits(segments.pending_records(), 1)
     }
 
-    /// True while appends are held back.
+    /// Whether any append is being delayed by back-pressure.
     pub(crate) fn is_holding(&self) -> bool {
         self.queue.backpressure.borrow().is_holding()
     }
 
-    /// Holds an append back. The VDL and PGMRPL that it reports count at once: they may allow more page images.
+    /// Delays an append. The VDL and PGMRPL in its header take effect immediately, because they may allow more pages to be
+    /// materialized.
     fn hold_back(&self, ticket: Ticket, append: Append, header: BatchHeader) {
         if let Some(slot) = self.segments.borrow_mut().segment_mut(header.segment) {
             slot.segment.learn_points(&header);
@@ -124,7 +125,7 @@ impl Admission {
         self.queue.publish_held_bytes();
     }
 
-    /// Admits appends that were held back, as far as there is room.
+    /// Admits as many delayed appends as the record index has room for.
     pub(crate) fn admit_held(&self) {
         let mut held = HeldLong::default();
         loop {
@@ -136,8 +137,8 @@ impl Admission {
         self.queue.publish_held_bytes();
     }
 
-    /// Admits appends without which no page image can be made any more, and those whose segment is gone. `vdl_stands_still`: so
-    /// much time has passed that the writer would have reported a higher VDL if there was one.
+    /// Admits the delayed appends that page materialization needs to make progress, and those whose segment no longer exists.
+    /// `vdl_stands_still` means that enough time has passed for the writer to have reported any higher VDL.
     pub(crate) fn admit_required(&self, vdl_stands_still: bool) {
         let required = {
             let segments = self.segments.borrow();
@@ -153,7 +154,7 @@ impl Admission {
         self.queue.publish_held_bytes();
     }
 
-    /// Admits an append that was held back. The core decides anew: an opening may have come in between.
+    /// Admits a delayed append. The core validates it again, because a new writer may have opened the volume meanwhile.
     fn admit_again(&self, held: HeldAppend, long: &mut HeldLong) {
         let waited = self.context.host.now() - held.since;
         METRICS.append_wait_seconds.observe(waited.as_secs_f64());
@@ -170,7 +171,7 @@ impl Admission {
         held.tickets.iter().for_each(|ticket| self.replies.flush(ticket.connection));
     }
 
-    /// Refuses all appends that are held back: the device has no space for the page images that would make room.
+    /// Rejects all delayed appends with `DeviceFull`: the disk has no space for the page images that would free the record index.
     pub(crate) fn refuse_held(&self) {
         let refused = self.queue.backpressure.borrow_mut().take_all();
         for ticket in refused.into_iter().flat_map(|held| held.tickets) {
@@ -181,7 +182,7 @@ impl Admission {
     }
 }
 
-/// Appends that were held back for long, for one line in the log.
+/// Collects appends that were delayed for a long time, so that one warning can report them all.
 #[derive(Default)]
 struct HeldLong {
     batches: Vec<BatchName>,
@@ -200,12 +201,13 @@ impl HeldLong {
         if !self.batches.is_empty() {
             let ms = self.longest.as_millis() as u64;
             let batches = display(BatchName::list(self.batches));
-            tracing::warn!(batches, ms, "log was held back until memory had room for it");
+            tracing::warn!(batches, ms, "appends were delayed because the in-memory record index was full");
         }
     }
 }
 
-/// Answers another request for the same append as `action` answers the first one, at once or when it is durable.
+/// Builds the reply action for a duplicate request of the same append. Like `action`, it replies either immediately or once the
+/// append is durable.
 fn same_answer(action: &Action, ticket: Ticket) -> Option<Action> {
     match action {
         Action::Reply(_, reply) => Some(Action::Reply(ticket, reply.clone())),

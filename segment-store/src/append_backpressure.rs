@@ -1,13 +1,12 @@
-//! Back-pressure for appends. Memory indexes every record that is in no page image yet, and has room for a fixed number of
-//! them. An append whose records do not fit is held back here and answered later; reads, openings, truncations and gossip
-//! are not affected.
+//! Back-pressure for appends. An in-memory index of fixed capacity tracks every record that is not yet in a page image. An append
+//! whose records do not fit is held here and acknowledged later. Reads, volume opens, truncations and gossip are not affected.
 //!
-//! What must hold:
-//! - indexed records and records queued for the log together never exceed `max`, except for single batches without which no
-//!   page image could ever be made again ([`AppendBackpressure::take_required`]), and log that an opening brings;
-//! - no append overtakes one that is held back. Log of one segment is admitted in the order in which it came, except for the
-//!   batch that the others depend on;
-//! - a batch that comes again while it is held back is not held twice, and each sender gets a reply.
+//! Invariants:
+//! - Indexed records plus records queued for the log never exceed `max`. The exceptions are single batches that materialization
+//!   needs to make progress ([`AppendBackpressure::take_required`]) and log sent while opening a volume.
+//! - No append overtakes a held one. A segment's appends are admitted in arrival order, except for a batch that the others depend
+//!   on.
+//! - A batch that is resent while held is stored only once, and each sender gets a reply.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
@@ -18,20 +17,20 @@ use sextant_redo::{BatchHeader, SegmentId};
 
 use crate::core::Ticket;
 
-/// An append that is held back.
+/// An append that is delayed until the record index has room.
 #[derive(Debug)]
 pub(crate) struct HeldAppend {
-    /// Requests that wait for its reply: the latest one of each connection that sent it. The writer and a peer may bring the same
-    /// log.
+    /// The requests waiting for the reply: the latest from each connection that sent this batch. The writer and a peer may both
+    /// send it.
     pub(crate) tickets: Vec<Ticket>,
     pub(crate) append: Append,
     pub(crate) header: BatchHeader,
-    /// When it came, by the host's clock.
+    /// The arrival time, by the host's clock.
     pub(crate) since: Duration,
 }
 
 impl HeldAppend {
-    /// The same append has come again.
+    /// Merges a duplicate of this append into it.
     fn join(&mut self, again: HeldAppend) {
         self.append.epochs = again.append.epochs;
         for ticket in again.tickets {
@@ -40,14 +39,14 @@ impl HeldAppend {
         }
     }
 
-    /// False when no request is left that waits for the reply.
+    /// Removes a connection's request. Returns false if no other request is waiting for the reply.
     fn forget_connection(&mut self, connection: u64) -> bool {
         self.tickets.retain(|ticket| ticket.connection != connection);
         !self.tickets.is_empty()
     }
 }
 
-/// See the module.
+/// The delayed appends of each segment, and the record counts that decide when to admit them.
 #[derive(Debug)]
 pub(crate) struct AppendBackpressure {
     max: usize,
@@ -72,33 +71,34 @@ impl AppendBackpressure {
         }
     }
 
-    /// True when `records` more fit beside the `pending` ones. A batch larger than the whole index fits when it is empty.
+    /// Whether `records` more records fit in the index in addition to the `pending` ones. An empty index accepts a batch of any
+    /// size.
     fn has_room(&self, pending: usize, records: usize) -> bool {
         let taken = pending + self.queued_records;
         taken == 0 || taken.saturating_add(records) <= self.max
     }
 
-    /// True when a batch of so many records may be queued now.
+    /// Whether a batch with `records` records may be queued now.
     pub(crate) fn admits(&self, pending: usize, records: usize) -> bool {
         self.held.is_empty() && self.has_room(pending, records)
     }
 
-    /// True while appends are held back.
+    /// Whether any append is being delayed.
     pub(crate) fn is_holding(&self) -> bool {
         !self.held.is_empty()
     }
 
-    /// Since when the oldest append has been held back, by the host's clock.
+    /// Returns the arrival time of the oldest delayed append, by the host's clock.
     pub(crate) fn oldest_since(&self) -> Option<Duration> {
         self.held.values().filter_map(|line| line.front()).map(|append| append.since).min()
     }
 
-    /// Bytes of the appends that are held back.
+    /// Returns the total size of the delayed appends, in bytes.
     pub(crate) fn held_bytes(&self) -> u64 {
         self.held_bytes
     }
 
-    /// Holds an append back. One that has come before keeps its place.
+    /// Delays an append. A duplicate keeps the queue position of the original.
     pub(crate) fn hold_back(&mut self, new: HeldAppend) {
         let line = self.held.entry(new.header.segment).or_default();
         let of = |header: &BatchHeader| (header.epoch, header.prev_pg, header.first, header.last);
@@ -111,7 +111,7 @@ impl AppendBackpressure {
         }
     }
 
-    /// Takes the next append that fits. The segments take turns.
+    /// Removes and returns the next delayed append if it fits. Segments are served round-robin.
     pub(crate) fn next_admissible(&mut self, pending: usize) -> Option<HeldAppend> {
         let from = self.last_admitted.map_or(Bound::Unbounded, Bound::Excluded);
         let behind = self.held.range((from, Bound::Unbounded)).next();
@@ -124,8 +124,9 @@ impl AppendBackpressure {
         self.take(segment, 0)
     }
 
-    /// Takes the first append of each segment for which `needs` holds, unless the segment has records queued. Called when no page
-    /// image can be made, so that the index cannot shrink: these batches move the point up to which images may be made.
+    /// Removes and returns each segment's first append that satisfies `needs`, skipping segments that have records queued. Called
+    /// when no page can be materialized and so the index cannot shrink: these batches advance the LSN up to which materialization
+    /// is allowed.
     pub(crate) fn take_required(&mut self, needs: impl Fn(&BatchHeader) -> bool) -> Vec<HeldAppend> {
         let free = self.held.iter().filter(|(segment, _)| !self.queued.contains_key(*segment));
         let find = |line: &VecDeque<HeldAppend>| line.iter().position(|waiting| needs(&waiting.header));
@@ -144,13 +145,13 @@ impl AppendBackpressure {
         Some(taken)
     }
 
-    /// Takes all appends that are held back.
+    /// Removes and returns all delayed appends.
     pub(crate) fn take_all(&mut self) -> Vec<HeldAppend> {
         self.held_bytes = 0;
         std::mem::take(&mut self.held).into_values().flatten().collect()
     }
 
-    /// Drops the appends that only a connection sent which was closed: their sender will send them again.
+    /// Drops the delayed appends that only this closed connection had sent. The sender will resend them.
     pub(crate) fn forget_connection(&mut self, connection: u64) {
         self.held.retain(|_, line| {
             line.retain_mut(|waiting| waiting.forget_connection(connection));
@@ -166,7 +167,7 @@ impl AppendBackpressure {
         *self.queued.entry(header.segment).or_default() += header.records as usize;
     }
 
-    /// Uncounts them: the batch was applied, or refused.
+    /// Subtracts a batch's records from the queued count after the batch was applied or rejected.
     pub(crate) fn on_dequeued(&mut self, header: &BatchHeader) {
         let records = header.records as usize;
         self.queued_records -= records;

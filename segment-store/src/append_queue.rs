@@ -1,5 +1,4 @@
-//! What is on its way into the log: entries and replies queued for the log writer, and appends held back until memory has
-//! room for their records.
+//! The log writer's input queue: log entries with their pending replies, and appends delayed by back-pressure.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -14,11 +13,11 @@ use crate::host::Host;
 use crate::log::{HotLog, LogFull, Prepared, Queued};
 use crate::metrics::METRICS;
 
-/// See the module.
+/// Entries and replies waiting for the log writer.
 pub(crate) struct AppendQueue {
     host: Rc<dyn Host>,
     entries: RefCell<VecDeque<Queued>>,
-    /// Since when the oldest entry waits, or one that was in front of it did.
+    /// When the queue last became non-empty. No entry has waited longer.
     since: Cell<Duration>,
     /// Bytes of the queued entries.
     bytes: Cell<u64>,
@@ -27,7 +26,7 @@ pub(crate) struct AppendQueue {
 }
 
 impl AppendQueue {
-    /// A queue of a node whose memory has room for the index entries of `pending_records_max` records.
+    /// Creates a queue for a node whose record index holds up to `pending_records_max` records.
     pub(crate) fn new(host: Rc<dyn Host>, pending_records_max: usize) -> AppendQueue {
         AppendQueue {
             host,
@@ -55,7 +54,7 @@ impl AppendQueue {
         self.filled.notify_one();
     }
 
-    /// Entries and replies that are queued.
+    /// Returns the number of queued items.
     pub(crate) fn len(&self) -> usize {
         self.entries.borrow().len()
     }
@@ -69,7 +68,7 @@ impl AppendQueue {
         self.filled.notified().await;
     }
 
-    /// Since when what goes into the next group has waited at most, by the host's clock.
+    /// Returns when the queue last became non-empty, by the host's clock. This bounds the wait time of the next write group.
     pub(crate) fn since(&self) -> Duration {
         self.since.get()
     }
@@ -80,12 +79,12 @@ impl AppendQueue {
         (!entries.is_empty()).then(|| log.prepare(&mut entries))
     }
 
-    /// Takes everything that is queued, to refuse it.
+    /// Drains the queue so that the caller can reject its contents.
     pub(crate) fn take_all(&self) -> Vec<Queued> {
         self.entries.borrow_mut().drain(..).collect()
     }
 
-    /// Uncounts entries that left the queue for good: they were applied, or refused.
+    /// Subtracts entries that were applied or rejected from the queue's byte and record counts.
     pub(crate) fn on_done<'a>(&self, entries: impl Iterator<Item = &'a Entry>) {
         let (mut bytes, mut backpressure) = (0, self.backpressure.borrow_mut());
         for entry in entries {
@@ -99,7 +98,7 @@ impl AppendQueue {
         METRICS.queued_bytes.set(left as i64);
     }
 
-    /// Bytes that are queued or held back.
+    /// Returns the total size of queued entries and delayed appends, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
         self.bytes.get() + self.backpressure.borrow().held_bytes()
     }
@@ -109,7 +108,7 @@ impl AppendQueue {
         self.bytes.set(bytes);
     }
 
-    /// Updates the metric of what is held back.
+    /// Updates the metric for the bytes of delayed appends.
     pub(crate) fn publish_held_bytes(&self) {
         METRICS.append_waiting_bytes.set(self.backpressure.borrow().held_bytes() as i64);
     }

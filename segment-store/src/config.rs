@@ -11,21 +11,22 @@ use sextant_redo::{AzId, PAGE_SIZE};
 use crate::NodeError;
 use crate::node::NodeOptions;
 
-/// Smallest log file: a largest batch must fit with room to spare.
+/// The minimum log file size. The largest batch must fit with room to spare.
 const LOG_FILE_BYTES_MIN: u64 = 8 << 20;
-/// Below this the background would do nothing but make images.
+/// The minimum for `memory_bytes`. With less, the node would spend all its background time materializing pages.
 const MEMORY_BYTES_MIN: u64 = 4 << 20;
-/// Bytes of memory that a record takes while it is in no image: its entry, and its share of the page's list and of the
-/// tree that holds the lists. Between 40 on pages with long lists and 190 on pages with one record.
+/// The estimated memory use of a pending record: its index entry plus its share of the page's list and of the tree of lists. It
+/// ranges from 40 bytes on pages with long lists to 190 on pages with one record.
 const PENDING_RECORD_BYTES: u64 = 96;
 
-/// The log grows to so many times its budget before appends are slowed down as much as they ever are.
+/// Append throttling reaches its maximum when the log has grown to this multiple of its budget.
 const LOG_BUDGETS_MAX: u64 = 3;
-/// Files and connections besides those of clients and the log: peers, metadata, page store, /metrics, the runtime's own.
+/// File descriptors reserved for everything but clients and log files: peers, metadata service, page store, /metrics and the
+/// runtime.
 const OTHER_FILES: u64 = 64;
-/// Fewer connections than this are not worth a start: a node has one from each engine and each peer.
+/// The node refuses to start if it could accept fewer connections than this. It needs one for each engine and each peer.
 const CONNECTIONS_MIN: u64 = 32;
-/// A day, and 35 of them.
+/// The allowed archive retention: 1 to 35 days.
 const HISTORY_HOURS: RangeInclusive<u32> = 24..=840;
 
 fn log_file_bytes() -> u64 {
@@ -68,71 +69,72 @@ fn history_hours() -> u32 {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SegmentConfig {
-    /// The data folder. Made when missing; belongs to one node of one cluster for ever.
+    /// The data folder. It is created if missing, and belongs permanently to one node of one cluster.
     pub data: PathBuf,
     /// Where engines and peers connect.
     pub listen: SocketAddr,
     /// Where /metrics and /health are served.
     pub http: SocketAddr,
-    /// The address that others are told to connect to. Default: `listen`.
+    /// The address advertised to engines and peers. Default: `listen`.
     #[serde(default)]
     pub advertise: Option<SocketAddr>,
-    /// The address of /metrics and /health that others are told. Default: `http`, on the host of `advertise` where it is on all addresses.
+    /// The advertised address of /metrics and /health. Default: `http`, with the host of `advertise` if `http` is a wildcard
+    /// address.
     #[serde(default)]
     pub advertise_http: Option<SocketAddr>,
-    /// The availability zone: two copies of each protection group lie in each of three.
+    /// The node's availability zone. Each protection group has two copies in each of three zones.
     pub az: AzId,
-    /// Every member of the metadata service.
+    /// The addresses of all members of the metadata service.
     pub meta: Vec<SocketAddr>,
-    /// Bytes of one file of the hot log, a multiple of 4096. Default 64 MiB: space is given back in such steps, and a
-    /// new one is zeroed in a fraction of a second.
+    /// Size of one hot log file in bytes, a multiple of 4096. Default 64 MiB: log space is freed in units of this size, and a new
+    /// file is zero-filled in a fraction of a second.
     #[serde(default = "log_file_bytes")]
     pub log_file_bytes: u64,
-    /// Bytes of hot log above which pages are made from it so that its oldest files can be used again. Default 1 GiB:
-    /// a node that was away for minutes finds the log it missed at its peers.
+    /// Hot log size in bytes above which records are materialized into pages, so that the oldest log files can be recycled.
+    /// Default 1 GiB: a node that was down for minutes can still fetch the log it missed from its peers.
     #[serde(default = "log_budget_bytes")]
     pub log_budget_bytes: u64,
-    /// Bytes of memory for what grows with the data: a quarter each for the newest log (pages asked for were mostly changed
-    /// just now) and for blocks of the page map, half for the records that are in no page image yet. Default 128 MiB:
-    /// six nodes and an engine fit on a laptop. What waits in queues and replies comes on top.
+    /// Memory in bytes for the structures that grow with the data: a quarter caches the newest log (most requested pages were
+    /// modified recently), a quarter caches page map blocks, and half indexes records that are not yet in a page image. Default
+    /// 128 MiB: six nodes and an engine fit on a laptop. Queued requests and replies use additional memory.
     #[serde(default = "memory_bytes")]
     pub memory_bytes: u64,
-    /// Bytes of batches that may wait for the log before senders are told `Overloaded`. Default 64 MiB: far above what
-    /// a healthy device lets wait, far below what would hurt.
+    /// Bytes of batches that may wait for the log before appends are rejected with `Overloaded`. Default 64 MiB: far more than
+    /// queues up on a healthy disk, and far less than would cause harm.
     #[serde(default = "queue_bytes")]
     pub queue_bytes: u64,
-    /// Bytes a second that a segment takes from its peers when it lacks log or pages. Default 64 MiB: 10 GiB are rebuilt
-    /// in three minutes, and half of a gigabit link stays free.
+    /// Bytes per second that a segment may fetch from its peers when it is missing log or pages. Default 64 MiB: 10 GiB are
+    /// rebuilt in three minutes, and half of a gigabit link stays free.
     #[serde(default = "copy_bytes_per_s")]
     pub copy_bytes_per_s: u64,
-    /// Most bytes a second that scrubbing reads. Default 16 MiB: hardly felt by a device that serves.
+    /// Maximum read rate of scrubbing, in bytes per second. Default 16 MiB, which has little effect on foreground I/O.
     #[serde(default = "scrub_bytes_per_s")]
     pub scrub_bytes_per_s: u64,
-    /// Hours in which everything is read again once, if the rate above allows. Default 168, a week: damage is found while
-    /// the other copies are still good. 0 reads as fast as the rate allows, without a pause.
+    /// Target duration in hours of one scrub pass over all data, if `scrub_bytes_per_s` allows. Default 168, a week: corruption is
+    /// found while the other copies are still intact. 0 scrubs continuously at the maximum rate.
     #[serde(default = "scrub_period_hours")]
     pub scrub_period_hours: u64,
-    /// File with the key that protects an encrypted data folder. Default: none, and a new folder is plain.
+    /// File with the key that protects an encrypted data folder. Default: none, and a new folder is not encrypted.
     #[serde(default)]
     pub encryption_key_file: Option<PathBuf>,
-    /// Command that prints that key instead, for a key management service.
+    /// Command that prints the encryption key, as an alternative to `encryption_key_file` for use with a key management service.
     #[serde(default)]
     pub encryption_key_command: Option<String>,
-    /// Where the history of the volumes is kept: a folder that all storage nodes see, or `s3://`, `gs://` or `az://` with bucket and
-    /// path, and credentials in the environment. Default: none, and there is no history.
+    /// Location of the archive for point-in-time recovery: a folder shared by all storage nodes, or an `s3://`, `gs://` or `az://`
+    /// URL with bucket and path, with credentials in the environment. Default: none, which disables archiving.
     #[serde(default)]
     pub archive: Option<String>,
-    /// Bytes of log that may be kept only because the archive lacks them. Default 8 GiB: an archive that was away for an hour
-    /// leaves no gap at 2 MiB/s. Held log goes when the device is short of space.
+    /// Maximum bytes of log to retain only because they are not archived yet. Default 8 GiB: at 2 MiB/s, an archive outage of one
+    /// hour leaves no gap. This log is discarded when the disk runs short of space.
     #[serde(default = "archive_hold_bytes")]
     pub archive_hold_bytes: u64,
-    /// Hours for which every second of the past is kept in the archive, 24 to 840 (35 days). Default 168, a week.
+    /// The point-in-time recovery window in hours, 24 to 840 (35 days). Default 168, a week.
     #[serde(default = "history_hours")]
     pub history_hours: u32,
 }
 
 impl SegmentConfig {
-    /// Where others reach /metrics and /health.
+    /// Returns the advertised address of /metrics and /health.
     #[must_use]
     pub fn advertised_http(&self) -> SocketAddr {
         let host =
@@ -166,7 +168,7 @@ impl SegmentConfig {
         }
     }
 
-    /// Fails when a setting makes no sense.
+    /// Validates the settings.
     pub fn check(&self) -> Result<(), NodeError> {
         let wrong = |what: String| Err(NodeError::Config { what });
         if self.meta.is_empty() {
@@ -205,7 +207,7 @@ impl SegmentConfig {
         self.encryption_key().map(drop)
     }
 
-    /// Where the key for the data folder comes from; `None` for a plain one.
+    /// Returns the source of the data folder's encryption key, or `None` if no key is configured.
     pub(crate) fn encryption_key(&self) -> Result<Option<KeySource>, NodeError> {
         match (&self.encryption_key_file, &self.encryption_key_command) {
             (None, None) => Ok(None),
@@ -220,7 +222,8 @@ impl SegmentConfig {
         }
     }
 
-    /// Connections that leave room for the node's own files, when `open_files` may be open. Fails when there is hardly any.
+    /// Returns how many connections the node can accept under a limit of `open_files` descriptors, after reserving those for its
+    /// own files. Fails if too few remain.
     pub(crate) fn connections_max(&self, open_files: u64) -> Result<usize, NodeError> {
         let held = self.archive.as_ref().map_or(0, |_| self.archive_hold_bytes / self.log_file_bytes);
         let log_files = LOG_BUDGETS_MAX * (self.log_budget_bytes / self.log_file_bytes) + held;
@@ -235,7 +238,7 @@ impl SegmentConfig {
         Ok(usize::try_from(left).unwrap_or(usize::MAX))
     }
 
-    /// What the shell needs of it.
+    /// Derives the node's runtime options from these settings.
     #[must_use]
     pub fn options(&self) -> NodeOptions {
         NodeOptions {

@@ -1,4 +1,4 @@
-//! What every task of a node is given: the machine under the node, its settings, and the switch that ends it.
+//! State shared by all tasks of a node: the host and disk, the options, and the fatal-error flag.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -12,9 +12,9 @@ use crate::log::LogIdentity;
 use crate::metrics::METRICS;
 use crate::node::NodeOptions;
 
-/// See the module.
+/// The identity, options, disk, host and failure state that all tasks of a node share.
 pub(crate) struct Context {
-    /// Whose data this is.
+    /// The cluster and node that own the data folder.
     pub(crate) identity: LogIdentity,
     pub(crate) options: NodeOptions,
     pub(crate) disk: Rc<dyn Disk>,
@@ -43,7 +43,7 @@ impl Context {
         })
     }
 
-    /// Ends the node: its tasks stop, and nothing more is written or answered.
+    /// Records a fatal error. The node's tasks stop, and it neither writes nor replies afterwards.
     pub(crate) fn fail(&self, error: NodeError) {
         METRICS.error("node_failed");
         self.failed.set(true);

@@ -11,40 +11,40 @@ use sextant_redo::NodeId;
 
 use crate::recovery::RecoveryError;
 
-/// An error that ends the node. Whatever was acknowledged before is durable.
+/// A fatal error of a storage node. Everything acknowledged before it is durable.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum NodeError {
-    /// A setting makes no sense.
+    /// A setting is invalid.
     #[error("configuration: {what}")]
     Config {
-        /// Which, and what would.
+        /// The invalid setting and its allowed values.
         what: String,
     },
     /// The data folder is not this node's, or is in use.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// There is no key for the data folder, or none is needed.
+    /// The data folder's encryption key is unavailable, or a key was configured for an unencrypted folder.
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// The data folder is a copy of one whose node runs.
+    /// The data folder is a copy of the folder of a node that is already running.
     #[error(
         "node {node} runs at {elsewhere}, so the data folder {dir} is a copy of its folder, and was left alone: two processes \
          must not be one node. Stop that process first, or give this one an empty folder, which makes it a new node",
         dir = .dir.display()
     )]
     ServedElsewhere {
-        /// The folder.
+        /// The data folder.
         dir: PathBuf,
-        /// Whose data it holds.
+        /// The node that the data folder belongs to.
         node: NodeId,
-        /// Where the node runs.
+        /// The address of the running node.
         elsewhere: SocketAddr,
     },
-    /// The port is taken.
+    /// The listen address could not be bound.
     #[error(transparent)]
     Bind(#[from] BindError),
-    /// The port for /metrics and /health is taken.
+    /// The address for /metrics and /health could not be bound.
     #[error("{0}")]
     Http(std::io::Error),
     /// The metadata service refuses this node.
@@ -53,31 +53,30 @@ pub enum NodeError {
     /// The disk's contents cannot be used.
     #[error(transparent)]
     Recovery(#[from] RecoveryError),
-    /// A write or flush failed. What the device holds now is unknown, so the node stops at once and acknowledges
-    /// nothing more; at the next start it reads what is really there.
+    /// A write or flush failed. The disk's contents are now unknown, so the node stops immediately and acknowledges nothing more.
+    /// The next startup reads what is really there.
     #[error(
         "{what} failed: {source}. What was not acknowledged may be lost on this node (the other copies have it); \
          check the device, then start the node again"
     )]
     Disk {
-        /// What was being done, and where.
+        /// The operation that failed, and its file.
         what: String,
-        /// The reason.
         source: std::io::Error,
     },
-    /// The runtime cannot be made.
+    /// The async runtime could not be created.
     #[error("cannot start the runtime: {0}")]
     Runtime(std::io::Error),
 }
 
 impl NodeError {
-    /// True when starting again, unchanged, may help.
+    /// Whether a restart with the same configuration may succeed.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {
             NodeError::Bind(_) | NodeError::Http(_) | NodeError::Runtime(_) | NodeError::Disk { .. } => true,
             NodeError::Meta(error) => error.is_retryable(),
-            // The service that has the key may be away.
+            // The key management service may be temporarily unavailable.
             NodeError::Key(KeyError::Command { .. }) => true,
             _ => false,
         }

@@ -1,4 +1,5 @@
-//! Whether a data folder is encrypted, and with which keys. It is from its first byte of data on, or never.
+//! Determines whether a data folder is encrypted and loads its keys. Encryption can be enabled only before the folder holds any
+//! data.
 
 use std::io;
 use std::path::Path;
@@ -10,7 +11,8 @@ use crate::{NodeError, SegmentConfig};
 /// Extensions of files that hold data: log, pages, checkpoints.
 const DATA: [&str; 3] = ["sxl", "sxp", "sxc"];
 
-/// The keys of the configured folder: `None` when it is plain. A folder without data gets some, if there is a master key.
+/// Returns the data folder's keys, or `None` if it is not encrypted. If a master key is configured and the folder has no data yet,
+/// keys are generated.
 pub(crate) async fn open(config: &SegmentConfig) -> Result<Option<DataKey>, NodeError> {
     let source = config.encryption_key()?;
     let holds_data =
@@ -42,7 +44,7 @@ mod tests {
     use crate::node::Node;
     use crate::testing::{IDENTITY, SEGMENT, Writer, append, block_on, create, options, submit};
 
-    /// Opens a node over the folder as `run` does, and has it take a batch.
+    /// Opens a node on the folder as `run` does, and appends one batch.
     async fn use_folder(config: &SegmentConfig, writer: &mut Writer) -> Result<(), NodeError> {
         let key = open(config).await?;
         let mut disk = disk::open(&config.data).expect("a folder");

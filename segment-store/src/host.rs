@@ -1,9 +1,8 @@
-//! The seam to the machine under a node: time that passes, tasks that run, work for another thread. With
-//! [`crate::disk::Disk`] this is all that a node's tasks ask for, so a simulator can run the very same tasks in virtual time.
+//! The abstraction of the machine under a node: clock, task spawning and a worker thread. A node's tasks depend only on this and
+//! [`crate::disk::Disk`], so a simulator can run the same tasks in virtual time.
 //!
-//! What must hold: between the seams nothing depends on a clock, a thread or chance. What a task waits for is either a
-//! future of one of the two seams, or something that another task of the same node does (`tokio::sync`, which needs no
-//! runtime).
+//! Invariant: apart from these two traits, nothing depends on a clock, a thread or randomness. A task waits only for a future from
+//! one of them, or for another task of the same node (through `tokio::sync`, which needs no runtime).
 
 use std::future::Future;
 use std::pin::pin;
@@ -17,22 +16,22 @@ use crate::worker::Worker;
 
 pub use crate::worker::{Delivery, Job};
 
-/// The seam.
+/// The clock and task execution for a node, either real or simulated.
 pub trait Host {
-    /// Time since some moment in the past, always the same one for a host; never goes back.
+    /// Returns the monotonic time since a fixed starting point of this host.
     fn now(&self) -> Duration;
 
     /// Resolves when `time` has passed.
     fn sleep(&self, time: Duration) -> LocalFuture<'static, ()>;
 
-    /// Runs a task to its end beside the others, on the same thread. It does not run before the caller waits.
+    /// Spawns a task on the same thread. It does not start until the caller yields.
     fn spawn(&self, task: LocalFuture<'static, ()>);
 
-    /// Runs work that takes the processor and nothing else, on another thread where that is possible.
+    /// Runs a purely CPU-bound job, on another thread if possible.
     fn work(&self, job: Job);
 }
 
-/// The real one: tokio's clock, the `LocalSet` that the caller runs in, and a thread for work.
+/// The production host: tokio's clock, the caller's `LocalSet`, and a worker thread.
 #[derive(Debug)]
 pub struct TokioHost {
     started: Instant,
@@ -82,7 +81,7 @@ pub async fn aside<T: Send + 'static>(host: &dyn Host, work: impl FnOnce() -> T 
     done.await.expect("work ends unless it panics")
 }
 
-/// Waits for `future`, at most for `time`; `None` when that was too short.
+/// Awaits `future` for at most `time`. Returns `None` on timeout.
 pub async fn timeout<F: Future>(host: &dyn Host, time: Duration, future: F) -> Option<F::Output> {
     let (mut future, mut late) = (pin!(future), host.sleep(time));
     std::future::poll_fn(|context| match future.as_mut().poll(context) {

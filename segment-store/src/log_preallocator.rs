@@ -1,8 +1,8 @@
 //! The task that keeps an empty log file ready for when the active one is full.
 //!
-//! A new file is written with zeros once. In one go that takes the device some tenths of a second, in which appends and commits
-//! stall, the more so where the files of several nodes on one device fill up together. So the next file is written in step
-//! with the active one.
+//! A new file is zero-filled once. Doing that at full speed stalls appends and commits for some tenths of a second, and longer if
+//! several nodes on one device fill their files together. The next file is therefore written at a pace that follows the active
+//! one.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -20,14 +20,14 @@ use crate::outage::Outage;
 /// Pause between two attempts on a full device.
 const FULL_RETRY: Duration = Duration::from_secs(1);
 
-/// See the module.
+/// Creates or recycles the next log file in the background.
 pub(crate) struct LogPreallocator {
     context: Rc<Context>,
     log: Rc<NodeLog>,
     requested: Notify,
-    /// An empty file is ready, or cannot be made.
+    /// Notified when an empty file is ready or cannot be created.
     settled: Notify,
-    /// Says how much of the file that is being written is due.
+    /// Controls how much of the new file should be zero-filled by now.
     pacer: RefCell<Pacer>,
     /// The device has no space for another log file.
     pub(crate) no_space: Outage,
@@ -45,7 +45,7 @@ impl LogPreallocator {
         })
     }
 
-    /// Has the next file written as far as it is due now. Called whenever the log has grown, or needs a file.
+    /// Advances zero-filling of the next file to match the active one. Called whenever the log has grown or needs a file.
     pub(crate) fn keep_up(&self) {
         let log = self.log.hot.borrow();
         if log.spares() == 0 {
@@ -63,7 +63,7 @@ impl LogPreallocator {
         !self.no_space.is_on() || self.log.hot.borrow().spares() > 0
     }
 
-    /// For tests that write log without the tasks of a node, which would say so.
+    /// Removes the pacing, for tests that write log without the node's tasks that would advance it.
     #[cfg(test)]
     pub(crate) fn all_is_due(&self) {
         self.pacer.borrow().due(self.context.options.log_file_bytes);
@@ -104,7 +104,7 @@ impl LogPreallocator {
         }
     }
 
-    /// Gives an empty file the name of log file `number`: one that was freed, or a new one.
+    /// Provides an empty log file with this number, by renaming a freed file or creating a new one.
     pub(crate) async fn take_or_create_file(&self, number: u32) -> std::io::Result<FileId> {
         let name = log::file_name(number);
         let empty = self.log.empty_files.borrow_mut().pop();
@@ -121,7 +121,7 @@ impl LogPreallocator {
 
     async fn create_file(&self, name: &str) -> std::io::Result<FileId> {
         let pacer = Pacer::default();
-        // After a full device all of it is due: only a whole file shows that there is space again.
+        // After the disk was full, write the whole file without pacing, since only that proves that there is space again.
         pacer.due(match self.no_space.is_on() {
             true => self.context.options.log_file_bytes,
             false => self.log.hot.borrow().spare_due(),

@@ -1,10 +1,9 @@
-//! The task that writes the log: takes everything that is queued, makes it durable as one group, applies it and replies.
+//! The log writer task: it makes everything queued durable as one group, applies the group and replies.
 //!
-//! A group is applied and answered while the next one is on its way to the device, so the device never idles while entries
-//! are queued.
+//! A group is applied and acknowledged while the next one is being written, so the device never idles while entries are queued.
 //!
-//! What must hold: nothing else of the node runs between a group's becoming part of the log
-//! ([`crate::log::HotLog::advance_past`]) and its being applied, so every other task finds segments and log position in step.
+//! Invariant: no other task runs between adding a group to the log ([`crate::log::HotLog::advance_past`]) and applying it, so
+//! other tasks always see segment state that matches the log position.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -30,7 +29,7 @@ use crate::pages::materializer;
 use crate::pages::write_throttle::{WritePressure, WriteThrottle};
 use crate::server::Replies;
 
-/// See the module.
+/// The state of the task that writes the hot log.
 pub(crate) struct LogWriter {
     pub(crate) context: Rc<Context>,
     pub(crate) flush: Flush,
@@ -69,8 +68,8 @@ impl LogWriter {
         }
     }
 
-    /// Writes what is queued as one group, and meanwhile applies and answers the previous one, `durable`. The group that is
-    /// returned is durable and not yet applied: the next call, which must follow at once, does that.
+    /// Writes the queued entries as one group, and meanwhile applies and acknowledges the previous group, `durable`. The returned
+    /// group is durable but not applied, so the caller must immediately pass it to the next call.
     pub(crate) async fn write_next_group(&self, durable: Option<Group>) -> Result<Option<Group>, NodeError> {
         self.extend_log(durable.as_ref());
         let since = self.queue.since();
@@ -107,7 +106,7 @@ impl LogWriter {
         }
     }
 
-    /// Writes a group of entries, of which the first has waited since then.
+    /// Durably writes a group whose first entry has been waiting since `since`.
     async fn write_group(&self, mut group: Group, since: Duration) -> Result<Group, NodeError> {
         let Context { disk, host, .. } = &*self.context;
         let started = host.now();
@@ -178,7 +177,7 @@ impl LogWriter {
             }
         };
         if let Err(error) = segments.on_durable(entry, at, &mut on_chain) {
-            // It was admitted, and an entry in front of it in the log made it void. Every recovery refuses it too.
+            // The entry was admitted, but an earlier log entry invalidated it. Recovery rejects it in the same way.
             tracing::warn!(segment = ?entry.segment(), %error, "a log entry has no effect");
         }
     }
@@ -211,14 +210,14 @@ impl LogWriter {
     }
 }
 
-/// A group is durable: what took long is logged with its batches, which the engine's log names, too.
+/// Logs a durable group, as a warning if it was slow. The batches are named as in the engine's log, for correlation.
 fn tell(group: &Group, time: Duration, write: Duration) {
     let headers =
         || group.members.iter().filter_map(|(queued, _)| queued.entry.as_ref().and_then(Entry::batch_header));
     let batches = || display(BatchName::list(headers().map(BatchName::from)));
     let (ms, write_ms) = (time.as_millis() as u64, write.as_millis() as u64);
     if time >= LONG {
-        tracing::warn!(batches = batches(), ms, write_ms, "log took long to be written");
+        tracing::warn!(batches = batches(), ms, write_ms, "slow log write");
     } else {
         tracing::debug!(batches = batches(), ms, write_ms, "log is written");
     }
@@ -235,7 +234,7 @@ mod tests {
     use crate::server::ReplySink;
     use crate::testing::{NOBODY, SEGMENT, Writer, append, block_on, create, open, submit};
 
-    /// How many groups the disk had been given when each answer came.
+    /// Records how many groups had been submitted to the disk when each reply arrived.
     struct Answers {
         disk: Rc<MemoryDisk>,
         groups: RefCell<Vec<usize>>,

@@ -1,6 +1,6 @@
-//! A node's place in the cluster: it registers at the metadata service and sends it two heartbeats a second.
+//! Cluster membership: a node registers with the metadata service and sends it two heartbeats per second.
 //!
-//! The metadata service is not needed to store or to serve: a node that knows who it is serves at once after a restart
+//! Storing and serving do not depend on the metadata service. After a restart, a node that knows its identity serves immediately
 //! and registers when it can.
 
 use std::net::SocketAddr;
@@ -9,14 +9,14 @@ use std::time::Duration;
 use sextant_meta::{MetaClient, MetaError};
 use sextant_redo::{AzId, ClusterId, NodeId};
 
-/// Between two heartbeats.
+/// The heartbeat interval.
 const HEARTBEAT: Duration = Duration::from_millis(500);
-/// Heartbeats between two attempts to tell that the node encrypts, in the long run.
+/// The maximum number of heartbeats between attempts to report that the node is encrypted.
 const ASK_AGAIN: u32 = 64;
-/// Between two attempts to register.
+/// The delay between registration attempts.
 const REGISTER_RETRY: Duration = Duration::from_millis(500);
 
-/// What a node tells about itself.
+/// The details with which a node registers.
 #[derive(Debug, Clone)]
 pub(crate) struct Registration {
     pub(crate) meta: MetaClient,
@@ -24,7 +24,7 @@ pub(crate) struct Registration {
     pub(crate) az: AzId,
     pub(crate) addr: SocketAddr,
     pub(crate) http: SocketAddr,
-    /// Its data folder is encrypted.
+    /// Whether the node's data folder is encrypted.
     pub(crate) encrypts: bool,
 }
 
@@ -43,9 +43,9 @@ impl Registration {
                     return Ok((cluster, node));
                 }
                 Err(error) if error.is_retryable() => {
-                    // Said at once, then every ten seconds or so.
+                    // Log the first failure, then about every ten seconds.
                     if failures.is_multiple_of(10) {
-                        tracing::warn!(%error, "cannot register at the metadata service yet; trying on");
+                        tracing::warn!(%error, "cannot register at the metadata service yet; retrying");
                     }
                     failures += 1;
                     tokio::time::sleep(REGISTER_RETRY).await;
@@ -55,8 +55,8 @@ impl Registration {
         }
     }
 
-    /// Sends heartbeats until the service refuses one: another process is this node now. Logs when the service goes away and when it
-    /// is back.
+    /// Sends heartbeats until the service rejects one, which means that another process has taken over this node's identity. Logs
+    /// when the service becomes unreachable and when it returns.
     pub(crate) async fn heartbeats(&self, node: NodeId) -> MetaError {
         let (mut reachable, mut untold, mut beats) = (true, self.encrypts, 0u32);
         loop {
@@ -66,7 +66,7 @@ impl Registration {
                         tracing::info!("the metadata service answers again");
                         reachable = true;
                     }
-                    // Refused while an older build is part of the cluster: asked ever more seldom.
+                    // The encryption report is rejected while the cluster has an older build, so retry with backoff.
                     beats = beats.wrapping_add(1);
                     if untold && (beats.is_power_of_two() || beats.is_multiple_of(ASK_AGAIN)) {
                         untold = self.meta.node_encrypts(node).await.is_err();

@@ -8,7 +8,7 @@ use prometheus::{
 };
 use sextant_redo::{Lsn, SegmentId};
 
-/// All of them.
+/// The Prometheus metrics of a storage node.
 pub(crate) struct Metrics {
     pub(crate) batches: IntCounter,
     pub(crate) records: IntCounter,
@@ -110,7 +110,7 @@ impl Metrics {
             batches: counter("append_batches_total", "Batches made durable")?,
             records: counter("append_records_total", "Records in batches made durable")?,
             append_bytes: counter("append_bytes_total", "Bytes of batches made durable")?,
-            duplicates: counter("append_known_total", "Batches answered at once: the log held them already")?,
+            duplicates: counter("append_known_total", "Duplicate batches, acknowledged without a write")?,
             groups: counter("log_groups_total", "Groups written, one durable write each")?,
             written_bytes: counter(
                 "log_written_bytes_total",
@@ -118,7 +118,7 @@ impl Metrics {
             )?,
             log_files: counters(
                 "log_files_total",
-                "Log files that the log went on to: made and written with zeros, or freed before and used again",
+                "Log files put into use, either newly created and zero-filled or recycled",
                 "how",
             )?,
             group_entries: histogram(
@@ -131,30 +131,30 @@ impl Metrics {
                 "Bytes of one group, padding included",
                 exponential_buckets(4096.0, 2.0, 12)?,
             )?,
-            write_seconds: histogram("log_write_seconds", "Write and flush of one group", latency.clone())?,
+            write_seconds: histogram("log_write_seconds", "Time to write and flush one group", latency.clone())?,
             queued_bytes: gauge("log_queued_bytes", "Bytes that wait for the log")?,
             append_waiting_bytes: gauge(
                 "append_waiting_bytes",
-                "Bytes of batches that wait until pages were made of earlier ones",
+                "Bytes of appends delayed until earlier records are materialized into pages",
             )?,
             append_wait_seconds: histogram(
                 "append_wait_seconds",
-                "How long batches waited until pages were made of earlier ones; those that did not wait are not counted",
+                "Time that appends were delayed by page materialization; appends without delay are not counted",
                 exponential_buckets(1e-3, 2.0, 16)?,
             )?,
             append_held_seconds: gauge(
                 "append_held_seconds",
-                "How long the oldest append has waited until pages are made of earlier ones; 0 when none waits",
+                "Age of the oldest append delayed by page materialization; 0 if there is none",
             )?,
             device_full: gauge("device_full", "1 while the device has no space for log or page images")?,
             device_full_seconds: gauge(
                 "device_full_seconds",
-                "For how long the device has had no space; 0 while it has",
+                "How long the device has been full; 0 if it is not",
             )?,
-            log_bytes: gauge("log_bytes", "Bytes of hot log on disk that hold log")?,
+            log_bytes: gauge("log_bytes", "Bytes of hot log in use on disk")?,
             log_cache_bytes: gauge("log_cache_bytes", "Bytes of the newest log in memory")?,
             pending_records: gauge("pending_records", "Records that are in no page image yet")?,
-            log_batches: gauge("log_batches", "Batches in the log, of which memory holds an entry each")?,
+            log_batches: gauge("log_batches", "Batches in the hot log, each of which has an entry in memory")?,
             map_blocks: gauge("page_map_blocks", "Blocks of the page map in memory, 8 KiB each")?,
             page_reads: counters(
                 "page_reads_total",
@@ -163,7 +163,7 @@ impl Metrics {
             )?,
             page_read_seconds: histogram(
                 "page_read_seconds",
-                "From request to answer of a page read",
+                "Latency of a page read, from request to reply",
                 latency,
             )?,
             materialized: counter(
@@ -180,7 +180,7 @@ impl Metrics {
             checkpoint_written: counter("checkpoint_written_bytes_total", "Bytes of checkpoints written")?,
             connections: gauge("connections", "Open connections")?,
             requests: counters("requests_total", "Requests received, by kind", "kind")?,
-            errors: counters("errors_total", "Errors answered or met, by kind", "kind")?,
+            errors: counters("errors_total", "Errors returned or encountered, by kind", "kind")?,
             backend: gauges(
                 "disk_backend",
                 "1 for the backend and flush method in use",
@@ -191,35 +191,35 @@ impl Metrics {
             copies_done: counter("copies_done_total", "Copies of a segment's pages completed")?,
             tails_begun: counter(
                 "tails_begun_total",
-                "Tails that began further on because no peer's log reached back to them",
+                "Times that a tail segment skipped ahead because no peer retained the missing log",
             )?,
             tail_bytes: gauge(
                 "tail_log_bytes",
-                "Bytes of log that tails keep: not every full segment is known to have it",
+                "Bytes of log that tail segments retain until every full segment is known to have it",
             )?,
             segments_dropped: counter(
                 "segments_dropped_total",
                 "Copies dropped on a node that was replaced",
             )?,
             copied_bytes: counter("copied_bytes_total", "Bytes of page images copied from peers")?,
-            scrub_passes: counter("scrub_passes_total", "Times that everything was read again")?,
-            scrub_pages: counter("scrub_pages_total", "Page images looked at by scrubbing")?,
+            scrub_passes: counter("scrub_passes_total", "Completed scrub passes")?,
+            scrub_pages: counter("scrub_pages_total", "Page images verified by scrubbing")?,
             scrub_log_bytes: counter("scrub_log_bytes_total", "Bytes of log read by scrubbing")?,
             damaged_files: gauge(
                 "damaged_log_files",
                 "Log files in which scrubbing found damage and that are still kept",
             )?,
-            scrub_bad: counters("damage_found_total", "Damage found, by where", "what")?,
+            scrub_bad: counters("damage_found_total", "Damage found, by location", "what")?,
             scrub_repaired: counters("damage_repaired_total", "Damage replaced from a peer", "what")?,
             scrub_unrepairable: counter(
                 "repairs_failed_total",
                 "Attempts at a repair for which no peer had what was needed; they are repeated",
             )?,
             archive_written: counter("archive_written_bytes_total", "Bytes of runs written to the archive")?,
-            archive_held: gauge("archive_held_bytes", "Bytes of log that are kept for the archive alone")?,
+            archive_held: gauge("archive_held_bytes", "Bytes of log retained only because they are not archived yet")?,
             archive_away_seconds: gauge(
                 "archive_away_seconds",
-                "For how long the archive cannot be used from this node; 0 while it can",
+                "How long the archive has been unusable from this node; 0 if it is usable",
             )?,
             archive_damaged_groups: gauge(
                 "archive_damaged_groups",
@@ -236,16 +236,16 @@ impl Metrics {
             )?,
             archive_lag: gauges(
                 "archive_lag_seconds",
-                "For how long there has been log that the archive lacks; 0 while it has all",
+                "Age of the oldest unarchived log; 0 if everything is archived",
                 &["volume", "pg"],
             )?,
             scl: gauges("scl_lsn", "Segment complete LSN", &["volume", "pg"])?,
-            vdl: gauges("vdl_lsn", "Highest VDL that writers have told", &["volume", "pg"])?,
+            vdl: gauges("vdl_lsn", "Highest VDL reported by a writer", &["volume", "pg"])?,
             holes: gauges("chain_holes", "Holes in the segment chain", &["volume", "pg"])?,
         })
     }
 
-    /// Where a segment stands.
+    /// Updates a segment's SCL, VDL and hole count gauges.
     pub(crate) fn segment(&self, id: SegmentId, scl: Lsn, vdl: Lsn, holes: usize) {
         let (volume, pg) = (id.volume.to_string(), id.pg.to_string());
         let labels = [volume.as_str(), pg.as_str()];
@@ -254,7 +254,7 @@ impl Metrics {
         self.holes.with_label_values(&labels).set(holes as i64);
     }
 
-    /// How far a group is archived, and since when there is more.
+    /// Updates a group's archived LSN and archive lag gauges.
     pub(crate) fn archived(&self, id: SegmentId, point: Lsn, lag: Duration) {
         let (volume, pg) = (id.volume.to_string(), id.pg.to_string());
         let labels = [volume.as_str(), pg.as_str()];

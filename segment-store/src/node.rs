@@ -1,10 +1,10 @@
-//! A storage node, put together from its parts. They share the node's one thread: each borrows what it needs and never across
-//! an await, so there are no locks. The protocol's rules are in [`crate::core`].
+//! Assembles a storage node from its parts. The parts share one thread and never hold a borrow across an await, so there are no
+//! locks. The protocol rules are in [`crate::core`].
 //!
 //! | part | what it does |
 //! | --- | --- |
-//! | `admission` | takes requests: queues appends, serves reads, holds appends back while memory is short |
-//! | `log_writer` | writes what is queued to the log, applies it, replies |
+//! | `admission` | handles requests: queues appends, serves reads, delays appends while the record index is full |
+//! | `log_writer` | writes queued entries to the log, applies them, replies |
 //! | `log_preallocator` | keeps an empty log file ready |
 //! | `pages::materializer` | turns log into page images, writes checkpoints, frees old log |
 
@@ -40,34 +40,34 @@ use crate::writer_reports::WriterProgress;
 /// The segments of a node, as its tasks share them.
 pub(crate) type Segments = Rc<RefCell<Store>>;
 
-/// What of the configuration the node needs.
+/// The size limits of a running node, derived from its configuration.
 #[derive(Debug, Clone, Copy)]
 pub struct NodeOptions {
     /// Bytes of one log file.
     pub log_file_bytes: u64,
-    /// Bytes of log above which pages are made from it.
+    /// The log size in bytes above which records are materialized into pages to free log files.
     pub log_budget_bytes: u64,
     /// Bytes of the newest log kept in memory.
     pub log_cache_bytes: u64,
-    /// Bytes that may wait for the log.
+    /// The maximum bytes of appends waiting to be written.
     pub queue_bytes: u64,
-    /// Blocks of the page map in memory, 8 KiB each for 5 MiB of pages.
+    /// The maximum number of cached page map blocks. Each takes 8 KiB and covers 5 MiB of pages.
     pub map_blocks_max: usize,
-    /// Bound of the record index: records in no page image yet, of which memory holds an entry each.
+    /// The capacity of the in-memory record index, which has one entry per record that is not yet in a page image.
     pub pending_records_max: usize,
 }
 
 impl NodeOptions {
-    /// Log files kept on the device, empty ones included, unless the log itself needs more: the budget, a quarter of it by which
-    /// log grows while the materializer frees as much, the file by which the log is found to be over its budget, and an empty one.
+    /// Returns how many log files to keep on disk, including empty ones, unless the log itself needs more. It covers the budget, a
+    /// quarter more for growth while the materializer frees as much, the file that exceeds the budget, and one empty file.
     pub(crate) fn log_files_max(&self) -> usize {
         (self.log_budget_bytes / self.log_file_bytes) as usize * 5 / 4 + 2
     }
 }
 
-/// See the module.
+/// A storage node: its segments, hot log, page store and background tasks.
 pub struct Node {
-    /// Whose data this is.
+    /// The cluster and node that own the data.
     pub identity: LogIdentity,
     pub(crate) context: Rc<Context>,
     pub(crate) segments: Segments,
@@ -84,8 +84,8 @@ pub struct Node {
 }
 
 impl Node {
-    /// Opens the node's data on `disk`: recovers the log, makes the first file when there is none. Blocks the thread while it
-    /// reads; to be called before serving.
+    /// Opens the node's data on `disk`: recovers the log, or creates the first log file. It blocks the thread while reading, so
+    /// call it before serving.
     pub async fn open(
         disk: Rc<dyn Disk>,
         host: Rc<dyn Host>,
@@ -178,14 +178,14 @@ impl Node {
         self.replies.open(id, sink);
     }
 
-    /// Connection `id` was closed.
+    /// Cleans up after connection `id` was closed.
     pub fn disconnect(&self, id: u64) {
         self.replies.close(id);
         self.admission.queue.backpressure.borrow_mut().forget_connection(id);
     }
 
-    /// Takes a request. The reply goes to the ticket's connection, at once or later, in no order. Replies that are ready at once
-    /// are sent by the next [`Node::send`]: one read of a socket may bring many requests.
+    /// Handles a request. The reply goes to the ticket's connection, immediately or later, in no particular order. Immediate
+    /// replies are sent by the next [`Node::send`], because one socket read may deliver many requests.
     pub fn on_request(&self, ticket: Ticket, request: Request) {
         if let Request::Archive { segment } = request {
             self.log.hold.ask(segment);
@@ -198,25 +198,25 @@ impl Node {
         self.replies.flush(connection);
     }
 
-    /// Lets the log writer go on if the device has finished something. Called between requests, so that the next group is written
-    /// as soon as the one before is durable, and not only when it is the writer's turn.
+    /// Polls the log writer if any disk I/O has completed. Called between requests, so that the next group is written as soon as
+    /// the previous one is durable instead of when the writer is next scheduled.
     pub(crate) fn poll_log_writer(&self) {
         if self.context.disk.reap()
             && let Some(task) = self.log_task.borrow().upgrade()
         {
-            // The task reports its end itself.
+            // The task reports its own completion.
             let _ = task.poll_now();
         }
     }
 
-    /// What the node knows of its segments.
+    /// Returns the in-memory state of the node's segments.
     #[must_use]
     pub fn store(&self) -> Ref<'_, Store> {
         self.segments.borrow()
     }
 
-    /// The page as this copy has it at `at`, sealed, whatever epoch asks: for the comparison of copies. `at` lies between PGMRPL and
-    /// SCL; an older page is gone.
+    /// Builds this segment's version of a page as of `at`, with its checksum set and without checking epochs. Used to compare
+    /// copies. `at` must be between the PGMRPL and the SCL, because older versions are gone.
     pub async fn page_at(&self, segment: SegmentId, page: PageId, at: Lsn) -> Result<Page, SegmentError> {
         let _pin = self.pages.pins.pin();
         let plan = {
@@ -227,13 +227,13 @@ impl Node {
         self.materializer.reader.build_page(segment, plan).await.0.map(|page| page.to_page())
     }
 
-    /// Bytes that the page store holds of the device, and those of them that nothing is in.
+    /// Returns the page store's allocated bytes, and how many of them are free.
     #[must_use]
     pub fn page_store_bytes(&self) -> (u64, u64) {
         self.pages.store.borrow().bytes()
     }
 
-    /// Entries and replies that are queued for the log.
+    /// Returns the number of entries and replies queued for the log writer.
     #[must_use]
     pub fn queue_len(&self) -> usize {
         self.admission.queue.len()

@@ -1,14 +1,14 @@
-//! Something that a node cannot do for a while, and since when.
+//! Tracks a temporary failure condition and when it began.
 
 use std::cell::Cell;
 use std::time::Duration;
 
-/// See the module. Times are the host's.
+/// The start time of an ongoing outage, if any, by the host's clock.
 #[derive(Debug, Default)]
 pub(crate) struct Outage(Cell<Option<Duration>>);
 
 impl Outage {
-    /// It cannot be done. True when it could be before.
+    /// Records a failure. Returns true if it starts a new outage.
     pub(crate) fn begin(&self, now: Duration) -> bool {
         let is_new = self.0.get().is_none();
         if is_new {
@@ -17,17 +17,17 @@ impl Outage {
         is_new
     }
 
-    /// It was done. True when it could not be before.
+    /// Records a success. Returns true if it ends an outage.
     pub(crate) fn end(&self) -> bool {
         self.0.take().is_some()
     }
 
-    /// True while it cannot be done.
+    /// Whether an outage is ongoing.
     pub(crate) fn is_on(&self) -> bool {
         self.0.get().is_some()
     }
 
-    /// For how long it has not been possible.
+    /// Returns how long the ongoing outage has lasted.
     pub(crate) fn lasts(&self, now: Duration) -> Option<Duration> {
         self.0.get().map(|since| now.saturating_sub(since))
     }

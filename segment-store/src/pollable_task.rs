@@ -1,6 +1,6 @@
-//! A task that any other task on the node's thread can poll. The thread runs its tasks in turn, and one round of all of them takes
-//! longer than a write to a fast device. Polled by connections between two requests, the log writer starts its next write at
-//! once instead of a round later.
+//! A task that any other task on the node's thread can poll. One round of the thread's tasks takes longer than a write to a fast
+//! device. Connections therefore poll the log writer between requests, so that it starts its next write immediately instead of a
+//! round later.
 
 use std::cell::RefCell;
 use std::future::poll_fn;
@@ -9,9 +9,9 @@ use std::task::{Context, Poll, Waker};
 
 use crate::disk::LocalFuture;
 
-/// See the module.
+/// A task that other tasks on the same thread can poll directly.
 pub(crate) struct PollableTask {
-    /// `None` once it has ended.
+    /// The wrapped future, or `None` once it has completed.
     task: RefCell<Option<LocalFuture<'static, ()>>>,
     /// Wakes [`PollableTask::run`].
     waker: RefCell<Waker>,
@@ -31,9 +31,9 @@ impl PollableTask {
         .await;
     }
 
-    /// Polls the task once. What it waits for then wakes [`PollableTask::run`].
+    /// Polls the task once, with the waker of [`PollableTask::run`].
     pub(crate) fn poll_now(&self) -> Poll<()> {
-        // Called by the task itself: it is being polled already.
+        // A failed borrow means that the task itself made this call and is already being polled.
         let Ok(mut task) = self.task.try_borrow_mut() else { return Poll::Pending };
         let Some(running) = task.as_mut() else { return Poll::Ready(()) };
         let waker = self.waker.borrow().clone();

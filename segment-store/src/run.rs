@@ -27,11 +27,11 @@ use crate::{
     writer_reports,
 };
 
-/// How long the end waits for files that are being made.
+/// How long shutdown waits for file operations in progress.
 const FILES_PATIENCE: Duration = Duration::from_secs(2);
 
-/// Runs a storage node until `shutdown` resolves or something fails. Makes a runtime of its own on the calling thread,
-/// which must not be inside another one. When it fails the process must end with a code other than zero.
+/// Runs a storage node until `shutdown` resolves or a fatal error occurs. It creates its own runtime, so the calling thread must
+/// not be inside one. On error, the process must exit with a non-zero code.
 pub fn run(config: SegmentConfig, shutdown: impl Future<Output = ()>) -> Result<(), NodeError> {
     run_until(&config, pin!(shutdown))
 }
@@ -51,9 +51,9 @@ fn run_until(config: &SegmentConfig, shutdown: Pin<&mut dyn Future<Output = ()>>
     result
 }
 
-/// Ends the runtime once the blocking threads are done with the files that they make, rename or delete: a node that is
-/// started over the same folder in this process must not find one under its hands. A device that is stuck holds this up for
-/// [`FILES_PATIENCE`]: none of these files is in use.
+/// Shuts down the runtime after the blocking threads have finished creating, renaming or deleting files, so that they cannot
+/// interfere with a node restarted on the same folder in this process. A stuck device delays this by at most [`FILES_PATIENCE`],
+/// which is safe because none of those files is in use.
 fn end(runtime: tokio::runtime::Runtime) {
     runtime.shutdown_timeout(FILES_PATIENCE);
 }
@@ -124,13 +124,13 @@ async fn open(
         flush = flush.name(),
         dsync_us = dsync.as_micros() as u64,
         write_fdatasync_us = linked.as_micros() as u64,
-        "how log is made durable on this device"
+        "selected the flush method for this device"
     );
     METRICS.backend.with_label_values(&[disk.name(), flush.name()]).set(1);
     Node::open(disk, Rc::new(TokioHost::new()), flush, identity, config.options()).await
 }
 
-/// Keeps the registration alive; resolves only when the metadata service says that this is not the node it is.
+/// Keeps the node registered. Resolves only if the metadata service rejects the node's identity.
 async fn stay_registered(
     registration: &Registration,
     known: Option<(ClusterId, NodeId)>,
@@ -138,7 +138,7 @@ async fn stay_registered(
     data: &mut DataDir,
 ) -> NodeError {
     if known.is_some() {
-        // A restart: addresses may have changed.
+        // Register again after a restart, because the addresses may have changed.
         match registration.register(Some(cluster)).await {
             Ok((cluster, id)) => {
                 if let Err(error) = data.bind_to(cluster, Some(id)) {
@@ -159,7 +159,8 @@ mod tests {
 
     use super::*;
 
-    /// Ends a runtime on which making a file takes `time`; whether it was made, and how long the end took.
+    /// Shuts down a runtime while a file creation that takes `time` is running. Returns whether it finished, and how long shutdown
+    /// took.
     fn end_while_making(time: Duration) -> (bool, Duration) {
         let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a runtime");
         let made = Arc::new(AtomicBool::new(false));

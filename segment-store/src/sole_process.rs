@@ -1,8 +1,8 @@
-//! Keeps two processes from being one node. The lock of a data folder tells processes on one folder apart, but not those on a copy
-//! of it. So the folder notes the address at which its node last served, and a process that is to serve at another one asks
-//! there first whether the node still runs.
+//! Prevents two processes from running as the same node. The data folder's lock excludes a second process on that folder, but not
+//! one on a copy of it. The folder therefore records the node's last address, and a process that starts at a different address
+//! first checks whether the node is still running there.
 //!
-//! The metadata service refuses a second process, too, but a node serves without it.
+//! The metadata service also rejects a second process, but a node can serve without that service.
 
 use std::io;
 use std::net::SocketAddr;
@@ -16,9 +16,9 @@ use crate::NodeError;
 use crate::admin::AdminClient;
 use crate::log::LogIdentity;
 
-/// Name of the note in the data folder.
+/// The file in the data folder that records the node's last address.
 const NOTE: &str = "address.json";
-/// A process that has not answered after so long is gone.
+/// A process that does not reply within this time is considered gone.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -26,7 +26,7 @@ struct Note {
     address: SocketAddr,
 }
 
-/// Makes sure that the node in `dir` does not run where it last served, and notes that it serves at `address` from now on.
+/// Checks that the node in `dir` is not still running at its last address, and records `address` as its new one.
 pub(crate) async fn claim(dir: &Path, identity: LogIdentity, address: SocketAddr) -> Result<(), NodeError> {
     let last = last_address(dir);
     if last == Some(address) {
@@ -42,7 +42,7 @@ pub(crate) async fn claim(dir: &Path, identity: LogIdentity, address: SocketAddr
     note.and_then(|note| write_atomically(&dir.join(NOTE), &note)).map_err(noting)
 }
 
-/// A note that cannot be read says nothing: an older build left none.
+/// Returns the node's last recorded address. A missing or unreadable file is ignored, because older builds wrote none.
 fn last_address(dir: &Path) -> Option<SocketAddr> {
     let note: Note = serde_json::from_slice(&std::fs::read(dir.join(NOTE)).ok()?).ok()?;
     Some(note.address)

@@ -1,4 +1,4 @@
-//! What a storage node says of itself on /health and /metrics, refreshed twice a second.
+//! A storage node's status on /health and /metrics, refreshed twice per second.
 
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -13,27 +13,26 @@ use sextant_redo::{Lsn, SegmentId, VolumeEpoch};
 use crate::metrics::METRICS;
 use crate::node::Node;
 
-/// Between two refreshes.
 const REFRESH: Duration = Duration::from_millis(500);
-/// Appends are held back for moments whenever the materializer is busy. Longer than this is a problem.
+/// Appends delayed for longer than this are reported as a problem. Short delays are normal while the materializer is busy.
 const HELD_TOO_LONG: Duration = Duration::from_secs(10);
 
-/// What /health answers with, shared with its server.
+/// The /health response, shared with the HTTP server.
 pub(crate) type SharedHealth = Arc<Mutex<Health>>;
 
-/// Before there is a node.
+/// Returns the health state to report while the node is starting.
 pub(crate) fn starting() -> SharedHealth {
     Arc::new(Mutex::new(Health { ok: false, detail: json!({ "state": "starting" }) }))
 }
 
-/// Whether a node takes log, and since when it does not.
+/// The conditions that keep a node from accepting appends, and their durations.
 #[derive(Debug, Default, Clone, Copy)]
 struct Intake {
-    /// The device has no space for another log file.
+    /// How long the disk has had no space for another log file.
     no_log_file_for: Option<Duration>,
-    /// An append found no room in the files that are there.
+    /// Whether an append did not fit in the existing log files.
     is_log_full: bool,
-    /// The device has no space for page images or checkpoints.
+    /// How long the disk has had no space for page images or checkpoints.
     no_images_for: Option<Duration>,
     /// How long the oldest append has been held back.
     held_for: Option<Duration>,
@@ -58,7 +57,7 @@ impl Intake {
         !(self.no_log_file_for.is_some() && self.is_log_full) && self.held_for.is_none()
     }
 
-    /// What is wrong, what it means and what to do.
+    /// Returns a message that describes the current problem, its effect and the remedy.
     fn problem(&self) -> Option<&'static str> {
         if self.no_log_file_for.is_some() && self.is_log_full {
             Some("the device is full: log is refused, reads go on. Give it space")
@@ -99,7 +98,7 @@ pub(crate) async fn keep_fresh(node: Rc<Node>, health: SharedHealth, listen: Soc
 fn describe(node: &Node, intake: &Intake, listen: SocketAddr) -> Value {
     let (log_bytes, log_first_file, log_active_file) = {
         let log = node.log.hot.borrow();
-        // Files from the first on and before the active one are full, and kept.
+        // The files from the first up to, but excluding, the active one are full and retained.
         (log.bytes_used(), log.first_file(), log.position().file)
     };
     METRICS.log_bytes.set(log_bytes as i64);
@@ -124,7 +123,7 @@ fn describe(node: &Node, intake: &Intake, listen: SocketAddr) -> Value {
     })
 }
 
-/// What is shown of a segment.
+/// The values reported for one segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Shown {
     id: SegmentId,
@@ -136,8 +135,8 @@ struct Shown {
     holes: usize,
 }
 
-/// Brings the descriptions and gauges of the segments up to date. `shown` is what `described` says, so that segments that have not
-/// changed cost one comparison.
+/// Updates the JSON descriptions and gauges of the segments. `shown` mirrors `described`, so that an unchanged segment costs only
+/// one comparison.
 fn update_segments(node: &Node, shown: &mut Vec<Shown>, described: &mut Vec<Value>) {
     let store = node.store();
     shown.truncate(store.segments().len());

@@ -1,5 +1,5 @@
-//! What the tests of this crate share: a writer that makes batches and knows what every page must look like, and a node
-//! on a disk in memory that is driven step by step.
+//! Shared test helpers: a writer that builds batches and models the expected pages, and a node on an in-memory disk that is driven
+//! step by step.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -72,7 +72,7 @@ impl Writer {
         Writer { segment, epoch, next, last: zero, vdl: zero, pgmrpl: zero, pages: BTreeMap::new() }
     }
 
-    /// A batch with one record a change: page and a byte to tell the change by.
+    /// Builds a batch with one record per change. Each change is a page number and a byte that identifies it.
     pub(crate) fn batch(&mut self, changes: &[(u64, u8)]) -> Bytes {
         let mut builder = BatchBuilder::new(self.segment, VolumeEpoch(self.epoch));
         let mut mtr = Mtr::new();
@@ -103,13 +103,14 @@ impl Writer {
         bytes
     }
 
-    /// The page as it must be at `lsn`, sealed.
+    /// Returns the expected page as of `lsn`, with its checksum set.
     pub(crate) fn page(&self, page: u64, lsn: Lsn) -> Page {
         let versions = self.pages.get(&PageId(page)).map_or(&[][..], |v| &v[..]);
         sealed(versions.iter().rev().find(|p| p.lsn() <= lsn).cloned().unwrap_or_else(Page::zero))
     }
 
-    /// A new opening that found `vdl`: everything above it is gone from the model, and LSNs go on above the range.
+    /// Simulates reopening the volume at `vdl`: drops later page versions from the model, and continues LSNs above the truncation
+    /// range.
     pub(crate) fn reopen(&mut self, epoch: u64, vdl: Lsn, lal: u64) -> TruncationRange {
         let range = TruncationRange { epoch: VolumeEpoch(epoch), from: vdl, to: vdl.advance(lal) };
         for versions in self.pages.values_mut() {
@@ -129,7 +130,7 @@ pub(crate) fn create(epoch: u64) -> Request {
     Request::CreateSegment { segment: SEGMENT, epochs: epochs(epoch), kind: SegmentKind::Full }
 }
 
-/// Admits requests, then writes until nothing waits.
+/// Admits the requests, then writes the log until the queue is empty.
 pub(crate) async fn submit(node: &Rc<Node>, requests: Vec<Request>) -> Result<(), NodeError> {
     let mut actions = Vec::new();
     for request in requests {
@@ -155,14 +156,14 @@ thread_local! {
     static KEY: RefCell<Option<DataKey>> = const { RefCell::new(None) };
 }
 
-/// Plays a test again, with everything encrypted that its nodes have on their disks in memory.
+/// Runs a test with encryption enabled on its in-memory disks.
 pub(crate) fn encrypted(test: fn()) {
     KEY.set(Some(DataKey::random()));
     test();
     KEY.set(None);
 }
 
-/// What a node sees of a disk.
+/// Wraps the disk in encryption if the current test has enabled it.
 fn seam(disk: Rc<MemoryDisk>) -> Rc<dyn Disk> {
     KEY.with_borrow(|key| -> Rc<dyn Disk> {
         match key {
@@ -172,7 +173,7 @@ fn seam(disk: Rc<MemoryDisk>) -> Rc<dyn Disk> {
     })
 }
 
-/// A node over an image of a disk.
+/// Opens a node on an in-memory disk with the contents `image`.
 pub(crate) async fn open(image: Image) -> Result<(Rc<Node>, Rc<MemoryDisk>), NodeError> {
     let disk = Rc::new(MemoryDisk::from_image(image));
     let node = open_on(disk.clone()).await?;
@@ -192,7 +193,7 @@ pub(crate) async fn open_with(
     Node::open(seam(disk), Rc::new(clock.clone()), Flush::DsyncWrite, IDENTITY, options).await
 }
 
-/// A host whose time passes only when somebody sleeps, at once: every run is the same.
+/// A deterministic host with a virtual clock, which a sleep advances immediately.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Clock(Rc<Cell<Duration>>);
 
@@ -230,13 +231,13 @@ pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
     tokio::task::LocalSet::new().block_on(&runtime, future)
 }
 
-/// The checksum is kept up to date only where a page is stored or sent.
+/// Sets the page's checksum, which is otherwise updated only when a page is stored or sent.
 fn sealed(mut page: Page) -> Page {
     sextant_redo::page::seal(&mut page.0);
     page
 }
 
-/// The page that the node serves, sealed.
+/// Reads a page from the node, with its checksum set.
 pub(crate) async fn read(node: &Rc<Node>, page: u64, read_point: Lsn) -> Page {
     let _pin = node.pages.pins.pin();
     let plan = {
@@ -247,7 +248,7 @@ pub(crate) async fn read(node: &Rc<Node>, page: u64, read_point: Lsn) -> Page {
     sealed(node.materializer.reader.build_page(SEGMENT, plan).await.0.expect("a good page").to_page())
 }
 
-/// The same of several pages that are asked for together; `None` for one that fails.
+/// Reads several pages in one request. A page that fails is `None`.
 pub(crate) async fn read_several(node: &Rc<Node>, pages: &[u64], read_point: Lsn) -> Vec<Option<Page>> {
     let _pin = node.pages.pins.pin();
     let plans = {

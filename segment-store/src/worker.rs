@@ -1,25 +1,25 @@
-//! A worker thread for work that takes the processor and nothing else: pages made of many records, while the node's thread serves.
-//! One thread, so that background work takes no more than one processor.
+//! A worker thread for CPU-bound jobs, such as building pages from many records, so that the node's thread can keep serving. There
+//! is only one, so that background work uses at most one CPU.
 //!
-//! A task on the node's thread delivers results. Waking waiters from the worker thread would queue each of them behind about 30 local
-//! tasks: a `LocalSet` runs what its own thread wakes first.
+//! A task on the node's thread delivers the results. Waking waiters directly from the worker would queue each after about 30 local
+//! tasks, because a `LocalSet` prefers tasks woken by its own thread.
 
 use std::cell::OnceCell;
 use std::sync::mpsc::{SendError, Sender, channel};
 
 use tokio::sync::mpsc;
 
-/// Work for the worker thread. It returns the delivery of its result, which is called on the node's thread.
+/// A job for the worker thread. It returns a callback that delivers its result on the node's thread.
 pub type Job = Box<dyn FnOnce() -> Delivery + Send>;
-/// See [`Job`].
+/// The callback that delivers the result of a [`Job`] on the node's thread.
 pub type Delivery = Box<dyn FnOnce() + Send>;
 
-/// See the module. The thread starts with the first job and ends when this is dropped.
+/// The handle of the worker thread, which starts with the first job and exits when this is dropped.
 #[derive(Debug, Default)]
 pub(crate) struct Worker(OnceCell<Option<Sender<Job>>>);
 
 impl Worker {
-    /// Runs the job on the worker thread, behind earlier ones; on the calling thread where there is no other.
+    /// Runs the job on the worker thread after earlier jobs, or on the calling thread if there is no worker.
     pub(crate) fn run(&self, job: Job) {
         match self.0.get_or_init(start) {
             Some(thread) => {
@@ -36,7 +36,7 @@ fn start() -> Option<Sender<Job>> {
     let (sender, jobs) = channel::<Job>();
     let (done, mut deliveries) = mpsc::unbounded_channel::<Delivery>();
     let thread = std::thread::Builder::new().name("pages".into());
-    // The receiver is gone when the node is.
+    // The send fails only if the node has stopped.
     match thread.spawn(move || jobs.into_iter().for_each(|job| drop(done.send(job())))) {
         Ok(_) => {
             tokio::task::spawn_local(async move {
@@ -47,7 +47,7 @@ fn start() -> Option<Sender<Job>> {
             Some(sender)
         }
         Err(error) => {
-            tracing::warn!(%error, "there is no thread to make pages on: the one that serves makes them");
+            tracing::warn!(%error, "cannot start the page worker thread; pages are built on the serving thread instead");
             None
         }
     }
@@ -69,7 +69,7 @@ mod tests {
                 let tell = tell.clone();
                 Box::new(move || {
                     let done_by = current().id();
-                    // What was given to the thread as it died is lost; whoever waits for that learns it.
+                    // A job sent while the thread is dying is lost, and its waiter sees the channel close.
                     Box::new(move || {
                         let _ = tell.send((n, done_by, current().id()));
                     })

@@ -1,7 +1,8 @@
-//! Tells the metadata leader which writers still commit, so that it does not replace one whose lease renewals do not arrive.
+//! Reports to the metadata leader which writers are still committing, so that it does not replace a writer only because its lease
+//! renewals are not arriving.
 //!
-//! The evidence is a rising VDL in a writer's requests: it shows that a write quorum acknowledges the writer's log, and that the writer
-//! hears the acknowledgements. Requests alone would not, for a writer that cannot commit also sends them.
+//! The evidence is a rising VDL in the writer's requests, which shows that a write quorum acknowledges its log and that it
+//! receives the acknowledgements. Requests alone prove nothing, because a writer that cannot commit also sends them.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -24,7 +25,7 @@ const RETRY: Duration = Duration::from_millis(500);
 #[derive(Debug, Default)]
 pub(crate) struct WriterProgress {
     volumes: RefCell<BTreeMap<VolumeId, Progress>>,
-    /// A volume without unreported progress has some now.
+    /// Notified when a volume gains unreported progress.
     news: Notify,
 }
 
@@ -66,7 +67,7 @@ impl WriterProgress {
     }
 }
 
-/// Reports progress as often as the leader asks for it, until dropped. Nothing is sent while nobody commits.
+/// Reports writer progress at the interval that the leader requests, until dropped. Nothing is sent while no writer commits.
 pub(crate) async fn run(node: Rc<Node>, meta: MetaClient) {
     let (host, meta) = (&node.context.host, meta.with_deadline(DEADLINE));
     loop {

@@ -1,5 +1,5 @@
-//! A whole storage node as its process runs it, beside a metadata service of one member: registration, restart, and the
-//! folders and ports that it must refuse.
+//! End-to-end tests of a storage node with a single-member metadata service: registration, restart, and the folders and ports that
+//! the node must reject.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -19,7 +19,7 @@ use sextant_segment_store::{NodeError, SegmentConfig, run};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::oneshot;
 
-/// Ports that nobody has: each is given out once, from below those that the kernel gives to whoever asks for any.
+/// Returns unused ports from below the kernel's ephemeral range. Each port is handed out only once.
 fn free_ports<const N: usize>() -> [SocketAddr; N] {
     static NEXT: AtomicU16 = AtomicU16::new(7_000);
     [(); N].map(|()| {
@@ -32,7 +32,7 @@ fn free_ports<const N: usize>() -> [SocketAddr; N] {
     })
 }
 
-/// Something that runs on a thread of its own until it is told to stop.
+/// A service that runs on its own thread until it is stopped.
 struct Running<T> {
     stop: oneshot::Sender<()>,
     thread: JoinHandle<T>,
@@ -40,7 +40,7 @@ struct Running<T> {
 
 impl<T> Running<T> {
     fn stop(self) -> T {
-        // It may have ended by itself.
+        // The service may already have exited.
         let _ = self.stop.send(());
         self.thread.join().expect("no panic")
     }
@@ -98,7 +98,7 @@ fn block_on<T>(future: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime").block_on(future)
 }
 
-/// Asks one thing on a connection of its own, waiting for the node to come up.
+/// Sends one request on a new connection, waiting for the node to start.
 async fn ask(addr: SocketAddr, cluster: ClusterId, node: NodeId, request: Request) -> Vec<Reply> {
     let deadline = Instant::now() + Duration::from_secs(20);
     let stream = loop {
@@ -167,7 +167,7 @@ fn a_node_registers_serves_and_keeps_its_identity() {
     assert!(matches!(error, NodeError::Bind(_)) && error.to_string().contains(&addr.to_string()), "{error}");
     node.stop().expect("stops when told to");
 
-    // Another address after a restart, and the metadata service gone: its own folder is enough to serve.
+    // Restart at another address without the metadata service. The data folder alone must be enough to serve.
     service.stop();
     let again = config(&dir, meta_addr);
     let addr = again.listen;
@@ -176,7 +176,7 @@ fn a_node_registers_serves_and_keeps_its_identity() {
     assert!(matches!(&replies[1], Reply::Status(states) if states.len() == 1 && states[0].epochs == epochs));
     node.stop().expect("stops when told to");
 
-    // Under another cluster's metadata service the folder is refused and left alone.
+    // With another cluster's metadata service, the node must refuse to start and leave the folder unchanged.
     let (service, other_addr) = meta(&root.path().join("meta of another cluster"));
     let before = std::fs::read(dir.join("identity.json")).expect("identity");
     let error = ended(segment(config(&dir, other_addr)));
@@ -215,8 +215,8 @@ fn a_log_file_larger_than_linux_moves_at_once_is_read_back() {
     service.stop();
 }
 
-/// Copies a folder of files, as somebody does who moves a node, or restores it. A live node gives a log file its name when it
-/// is whole, so a file may be gone by the time that it is copied: the copy is then begun again.
+/// Copies a data folder, as when moving or restoring a node. A running node renames log files, so the copy restarts if a file
+/// disappears.
 fn copy(from: &Path, to: &Path) {
     for _ in 0..100 {
         std::fs::create_dir(to).expect("a folder");
@@ -251,7 +251,7 @@ fn a_copy_of_a_live_nodes_folder_does_not_take_its_place() {
     assert_eq!(block_on(registered(&client, addr)).1, id, "the node keeps its place");
     node.stop().expect("stops when told to");
 
-    // With the node gone its folder may move.
+    // Once the original node has stopped, the copied folder may be used.
     let moved = config(&copied, meta_addr);
     let addr = moved.listen;
     let node = segment(moved);

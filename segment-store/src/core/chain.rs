@@ -1,10 +1,10 @@
-//! The segment chain of one segment: which batches its log holds, how far the chain is whole, and what truncation
-//! ranges cut off.
+//! The log chain of one segment: which batches the hot log holds, how far they are gap-free, and what truncation ranges have
+//! removed. A record is "live" unless a truncation range has voided it.
 //!
-//! What must hold:
-//! - the SCL is the LSN of a live record (or zero), also after a range cut a batch in two;
-//! - nothing at or below the known VDL is ever cut: a range that tries contradicts the protocol and is refused;
-//! - the LSNs of single records are kept only above the known VDL, where a cut can still fall: one allocation a batch.
+//! Invariants:
+//! - The SCL is the LSN of a live record (or zero), even after a range has cut a batch in two.
+//! - Nothing at or below the known VDL is ever truncated. Such a range violates the protocol and is rejected.
+//! - Per-record LSNs are stored only above the known VDL, where truncation is still possible. They take one allocation per batch.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use super::{Coverage, LogAddress};
 /// A batch that the hot log holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StoredBatch {
-    /// Segment chain link of its first record.
+    /// The LSN of the record that precedes this batch in the segment chain.
     pub prev: Lsn,
     /// LSN of its first record.
     pub first: Lsn,
@@ -23,22 +23,22 @@ pub struct StoredBatch {
     pub last: Lsn,
     /// The writer's volume epoch.
     pub epoch: VolumeEpoch,
-    /// Where its bytes start.
+    /// The batch's position in the hot log.
     pub at: LogAddress,
-    /// How many bytes.
+    /// The batch's length in bytes.
     pub len: u32,
 }
 
-/// What a truncation range left of a batch.
+/// The effect of a truncation range on one batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Cut {
-    /// Which batch.
+    /// The batch's position in the hot log.
     pub at: LogAddress,
-    /// Its records above this LSN are void.
+    /// The batch's records above this LSN are void.
     pub keep: Lsn,
 }
 
-/// Truncation ranges contradict what the writer declared durable.
+/// The error for a truncation range that would void a record that the writer declared durable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("record {lsn} of epoch {epoch} would become void, but everything at or below {vdl} was durable")]
 pub struct ChainError {
@@ -47,7 +47,7 @@ pub struct ChainError {
     vdl: Lsn,
 }
 
-/// See the module.
+/// The batches of one segment in the hot log, and the LSN ranges that they cover.
 #[derive(Debug, Clone, Default)]
 pub struct Chain {
     coverage: Coverage,
@@ -55,12 +55,12 @@ pub struct Chain {
     /// LSNs of the live records of each batch that ends above the known VDL, by the batch's first LSN.
     fresh: BTreeMap<Lsn, Box<[Lsn]>>,
     log_start: Lsn,
-    /// No batch starts below it in the log: most checkpoints free none, and need not look through all.
+    /// A lower bound on the log addresses of all batches. It lets the many checkpoints that free no batch skip a full scan.
     floor: LogAddress,
 }
 
 impl Chain {
-    /// The chain that a checkpoint describes; its batches come back with the log.
+    /// Restores a chain from a checkpoint. Its batches are added back afterwards.
     #[must_use]
     pub fn restore(coverage: Coverage, log_start: Lsn) -> Chain {
         Chain { coverage, log_start, ..Chain::default() }
@@ -78,20 +78,20 @@ impl Chain {
         self.coverage.highest()
     }
 
-    /// What is covered.
+    /// Returns the LSN ranges that this segment has received.
     #[must_use]
     pub fn coverage(&self) -> &Coverage {
         &self.coverage
     }
 
-    /// Every live record above it is in the log.
+    /// Returns the LSN above which every live record is still in the hot log.
     #[must_use]
     pub fn log_start(&self) -> Lsn {
         self.log_start
     }
 
-    /// Adds a batch of which the records `live` are live (a prefix, not empty). True unless a copy with more live records
-    /// is known: then that one counts. Of equal copies the newest counts, so that log can be moved.
+    /// Adds a batch whose live records are `live` (a non-empty prefix). Returns false, and keeps the existing copy, if that copy
+    /// has more live records. Between equal copies the newest wins, which allows log to be relocated.
     pub fn insert(&mut self, batch: StoredBatch, live: &[RecordAt], vdl: Lsn) -> bool {
         self.coverage.insert(batch.prev, batch.last);
         if batch.last <= self.log_start {
@@ -112,7 +112,7 @@ impl Chain {
         self.batches.insert(batch.first, batch);
     }
 
-    /// The VDL has moved: the LSNs of single records at or below it are forgotten.
+    /// Discards the per-record LSNs of batches that end at or below the new VDL.
     pub fn vdl_moved(&mut self, vdl: Lsn) {
         while let Some(entry) = self.fresh.first_entry()
             && entry.get().last().is_none_or(|last| *last <= vdl)
@@ -121,8 +121,8 @@ impl Chain {
         }
     }
 
-    /// How many records of the batch at `first` stay live, and the LSNs known of it: none at or below the VDL, where
-    /// the batch can only be live or void as a whole.
+    /// Returns how many of the batch's known LSNs stay live under `ranges`, and those LSNs. At or below the VDL only the last LSN
+    /// is known, since such a batch is live or void as a whole.
     fn live_under<'a>(&'a self, batch: &'a StoredBatch, ranges: &Truncations) -> (usize, &'a [Lsn]) {
         let lsns = self.fresh.get(&batch.first).map_or(std::slice::from_ref(&batch.last), |l| &l[..]);
         let live = lsns.iter().take_while(|lsn| !ranges.voids(batch.epoch, **lsn)).count();
@@ -140,8 +140,8 @@ impl Chain {
         Ok(())
     }
 
-    /// Cuts off what `ranges` void and says what was cut. `added` are those of them that are new here;
-    /// [`Chain::check_ranges`] must have passed.
+    /// Removes the records that `ranges` void and returns the affected batches. `added` lists the ranges that are new to this
+    /// segment. [`Chain::check_ranges`] must have passed.
     pub fn truncate(&mut self, ranges: &Truncations, added: &[TruncationRange]) -> Vec<Cut> {
         let mut cuts = Vec::new();
         let all: Vec<StoredBatch> = self.batches.values().copied().collect();
@@ -165,8 +165,8 @@ impl Chain {
         cuts
     }
 
-    /// Takes the range out of the coverage, then adds back what the remaining batches cover. What was collected from
-    /// the log was durable and stays.
+    /// Removes the range from the coverage, then adds back what the remaining batches cover. Log that was already
+    /// garbage-collected was durable and stays covered.
     fn uncover(&mut self, range: TruncationRange) {
         let start = range.from.max(self.log_start);
         let mut coverage = Coverage::default();
@@ -183,7 +183,7 @@ impl Chain {
         self.coverage = coverage;
     }
 
-    /// Every record at or below `point` is in page images now, wherever its log went.
+    /// Records that page images now contain every record at or below `point`, so that the log up to there is not needed.
     pub fn copied(&mut self, point: Lsn) {
         self.coverage.insert(Lsn::ZERO, point);
         self.start_above(self.log_start.max(point));
@@ -208,7 +208,7 @@ impl Chain {
         from.max(in_log).max(collected)
     }
 
-    /// The batches that hold the unbroken chain above `after`, in order, up to the SCL.
+    /// Returns the batches of the gap-free chain from `after` up to the SCL, in LSN order.
     pub fn above(&self, after: Lsn) -> impl Iterator<Item = &StoredBatch> + '_ {
         let scl = self.scl();
         let start = self.batches.range(..=after).next_back().map_or(Lsn::ZERO, |(first, _)| *first);
@@ -224,23 +224,23 @@ impl Chain {
             })
     }
 
-    /// The first log file with anything above `lsn`.
+    /// Returns the number of the first log file that holds a record above `lsn`.
     #[must_use]
     pub fn first_file_above(&self, lsn: Lsn) -> Option<u32> {
-        // One batch may begin at or below it and reach above.
+        // One batch may start at or below `lsn` and end above it.
         let start = self.batches.range(..=lsn).next_back().map_or(Lsn::ZERO, |(first, _)| *first);
         let above = self.batches.range(start..).filter(|(_, batch)| batch.last > lsn);
         above.map(|(_, batch)| batch.at.file()).min()
     }
 
-    /// The log below `floor` is about to be freed: forgets the batches there. Says how far records are gone now.
+    /// Forgets the batches below `floor`, where the log is about to be freed. Returns the new log start LSN.
     pub fn forget_below(&mut self, floor: LogAddress) -> Lsn {
         self.start_above(self.log_start.max(self.highest_below(floor)));
         self.floor = self.floor.max(floor);
         self.log_start
     }
 
-    /// The log at or below `point` is not needed any more, wherever it lies.
+    /// Forgets the batches at or below `point`, wherever they are in the hot log.
     pub fn give_up(&mut self, point: Lsn) {
         if point > self.log_start {
             self.start_above(point);
@@ -256,7 +256,7 @@ impl Chain {
         let (batches, fresh) = (self.batches.split_off(&behind), self.fresh.split_off(&behind));
         let before =
             (std::mem::replace(&mut self.batches, batches), std::mem::replace(&mut self.fresh, fresh));
-        // Those that begin at or below it and end above.
+        // Keep the batches that span `start`.
         self.batches.extend(before.0.into_iter().filter(|(_, batch)| batch.last > start));
         self.fresh.extend(before.1.into_iter().filter(|(_, lsns)| lsns.last() > Some(&start)));
     }
@@ -277,7 +277,7 @@ impl Chain {
         self.batches.values().map(move |batch| (batch, fresh(batch)))
     }
 
-    /// Puts a batch back that [`Chain::stored`] gave; the coverage is there already.
+    /// Restores a batch that [`Chain::stored`] returned. The coverage must already include it.
     pub fn put_back(&mut self, batch: StoredBatch, fresh: Vec<Lsn>) {
         if batch.last <= self.log_start {
             return;
@@ -299,7 +299,7 @@ impl Chain {
         self.batches.len()
     }
 
-    /// Panics when a rule of the module is broken.
+    /// Panics if an invariant of this module is violated.
     pub fn check_invariants(&self) {
         self.coverage.check_invariants();
         for (first, batch) in &self.batches {

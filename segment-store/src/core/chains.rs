@@ -1,10 +1,10 @@
-//! The pending records of a segment's pages: an ordered map from page to chain, made for being hit at random.
+//! An ordered map from page to its chain of pending records, optimized for random access.
 //!
-//! Pages lie in leaves of 64 page numbers in a row; a leaf holds the chains of those that have one, in page order, and a
-//! bit for each says which. So the tree above has a sixty-fourth of the entries, and a lookup in a segment of a million
-//! pages touches few lines of memory that are not in the processor's cache.
+//! Each leaf covers 64 consecutive page numbers. It holds the existing chains in page order, and a bitmap of the pages that have
+//! one. The tree above the leaves therefore has 1/64 of the entries, and a lookup in a segment of a million pages causes few CPU
+//! cache misses.
 //!
-//! What must hold: a leaf has as many chains as bits, and at least one; no chain is empty.
+//! Invariants: a leaf has as many chains as set bits, and at least one. No chain is empty.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -14,11 +14,11 @@ use sextant_redo::{Lsn, PageId};
 
 use super::PendingRecord;
 
-/// Page numbers of a leaf.
+/// The number of consecutive pages that a leaf covers.
 const LEAF: u64 = 64;
 
-/// The records of one page, in LSN order. The last LSN lies beside them: what is added next is compared with it alone, and nobody
-/// waits for the end of a chain to come from memory.
+/// The pending records of one page, in LSN order. The last LSN is stored inline, so that an append can check the order without a
+/// cache miss on the end of the vector.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct PageChain {
     records: Vec<PendingRecord>,
@@ -26,7 +26,7 @@ pub(super) struct PageChain {
 }
 
 impl PageChain {
-    /// Adds a record if it comes behind all that are there: then there are so many.
+    /// Appends a record if its LSN is the highest in the chain, and returns the new length. Otherwise returns `None`.
     #[inline]
     pub(super) fn push_behind(&mut self, record: PendingRecord) -> Option<usize> {
         (self.last < record.lsn).then(|| {
@@ -36,7 +36,7 @@ impl PageChain {
         })
     }
 
-    /// Adds a record at its place, or puts it in place of the one with its LSN if `replace`: returns the one that was there.
+    /// Inserts a record in LSN order. If a record with that LSN exists, returns it, and overwrites it if `replace` is set.
     pub(super) fn put(&mut self, record: PendingRecord, replace: bool) -> Option<PendingRecord> {
         match self.records.binary_search_by_key(&record.lsn, |known| known.lsn) {
             Ok(at) if replace => Some(std::mem::replace(&mut self.records[at], record)),
@@ -49,12 +49,11 @@ impl PageChain {
         }
     }
 
-    /// Takes the first `n` away.
+    /// Removes the first `n` records.
     pub(super) fn take_first(&mut self, n: usize) -> Drain<'_, PendingRecord> {
         self.records.drain(..n)
     }
 
-    /// Keeps those for which `keep` holds.
     pub(super) fn retain(&mut self, keep: impl FnMut(&PendingRecord) -> bool) {
         let mut records = std::mem::take(&mut self.records);
         records.retain(keep);
@@ -83,7 +82,7 @@ struct Leaf {
     chains: Vec<PageChain>,
 }
 
-/// See the module.
+/// An ordered map from page to its pending records.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Chains {
     leaves: BTreeMap<u64, Leaf>,
@@ -94,7 +93,7 @@ fn place(page: PageId) -> (u64, u64) {
 }
 
 impl Leaf {
-    /// How many chains lie in front of that of `bit`.
+    /// Returns the number of chains that precede the chain for `bit`.
     fn rank(&self, bit: u64) -> usize {
         (self.used & (bit - 1)).count_ones() as usize
     }
@@ -103,7 +102,7 @@ impl Leaf {
         (self.used & bit != 0).then(|| &self.chains[self.rank(bit)])
     }
 
-    /// The chains of pages at or behind `bit`.
+    /// Returns the chains of the pages at or after `bit`.
     fn from(&self, number: u64, bit: u64) -> impl Iterator<Item = (PageId, &PageChain)> + '_ {
         let mut left = self.used & !(bit - 1);
         self.chains[self.rank(bit)..].iter().map(move |chain| {
@@ -127,7 +126,7 @@ impl Chains {
         (leaf.used & bit != 0).then(|| &mut leaf.chains[at])
     }
 
-    /// Puts a chain that is not empty in place and returns what it replaces.
+    /// Inserts a non-empty chain and returns the chain that it replaces.
     pub(super) fn insert(&mut self, page: PageId, chain: PageChain) -> Option<PageChain> {
         debug_assert!(!chain.is_empty());
         let (number, bit) = place(page);
@@ -166,7 +165,7 @@ impl Chains {
         self.from(PageId(0))
     }
 
-    /// Lets `edit` change every chain; those that it leaves empty go.
+    /// Applies `edit` to every chain and removes the chains that become empty.
     pub(super) fn edit(&mut self, mut edit: impl FnMut(&mut PageChain)) {
         self.leaves.retain(|_, leaf| {
             let (mut left, mut kept) = (leaf.used, leaf.used);
@@ -184,7 +183,7 @@ impl Chains {
         });
     }
 
-    /// Panics when a rule of the module is broken.
+    /// Panics if an invariant of this module is violated.
     pub(super) fn check_invariants(&self) {
         for leaf in self.leaves.values() {
             assert_eq!(leaf.used.count_ones() as usize, leaf.chains.len());

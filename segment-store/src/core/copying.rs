@@ -1,38 +1,39 @@
-//! A copy of a segment's pages from peers, for a copy that is so far behind that no peer's log reaches back to it.
+//! Copying a segment's pages from peers, for a segment that lags so far that no peer still has the log it needs.
 //!
-//! The peer that is asked first names a *point*: the last record that is durable for the volume, complete there, and below
-//! which nobody reads. Every image that comes holds all records of its page at or below the point, perhaps newer ones too,
-//! never one above the sender's PGMRPL. Images replace the pages they are of as they come; until all are there nothing
-//! is served. Then everything at or below the point is in images, and the log above it fills the rest.
+//! The first peer contacted chooses the *copy point*: the last record that is durable for the volume, complete on that peer, and
+//! at or below every reader's read point. Each image received contains all records of its page up to the copy point and possibly
+//! newer ones, but none above the sender's PGMRPL. Images replace the local pages as they arrive, and the segment serves nothing
+//! until it has them all. The log above the copy point then supplies the rest.
 //!
-//! What must hold:
-//! - nothing at or below the point can ever become void: it was declared durable, so a copy goes on under later epochs;
-//! - progress is recorded ([`Copied`]) only behind a durable checkpoint that names the images it speaks of: a crash leaves
-//!   the old state, or a copy that goes on from the last record of it;
-//! - once the copy is complete its PGMRPL is at or above every image, so no read can see a page that is too new.
+//! Invariants:
+//! - Nothing at or below the copy point can become void, because it was declared durable. A copy therefore continues across
+//!   epochs.
+//! - Progress ([`Copied`]) is recorded only after a durable checkpoint that includes the copied images. After a crash the segment
+//!   has either its old state or a copy that resumes from the last recorded progress.
+//! - Once the copy is complete, the segment's PGMRPL is at or above every image, so no read can see a page that is too new.
 
 use sextant_redo::wire::Epochs;
 use sextant_redo::{Lsn, PAGE_SIZE, PageId, SegmentId};
 
 use super::{MapBlock, PagePlan, SegmentSlot};
 
-/// A copy that is under way.
+/// The state of a page copy from peers that is in progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Copying {
-    /// All records at or below it are in the images that come.
+    /// The copy point: the incoming images contain all records at or below this LSN.
     pub point: Lsn,
-    /// Pages in front of this one are there.
+    /// The next page to copy. All earlier pages have been copied.
     pub next: PageId,
 }
 
-/// The durable progress of a copy.
+/// The durable progress of a page copy from peers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Copied {
-    /// The copy's point.
+    /// The copy point: the copied images contain all records at or below this LSN.
     pub point: Lsn,
-    /// Highest VDL that the peers told.
+    /// The highest VDL that the peers reported.
     pub vdl: Lsn,
-    /// Highest PGMRPL that they told.
+    /// The highest PGMRPL that the peers reported.
     pub pgmrpl: Lsn,
     /// The first page that is missing; `None` when the copy is complete.
     pub next: Option<PageId>,
@@ -41,44 +42,43 @@ pub struct Copied {
 /// Most pages in one reply: 2 MiB.
 const PAGES_MAX: usize = 256;
 
-/// Which page images are asked for.
+/// The parameters of a `CopyPages` request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CopyWanted {
-    /// Of which segment.
     pub segment: SegmentId,
-    /// Under which epochs.
+    /// The requester's volume and membership epochs.
     pub epochs: Epochs,
-    /// The copy's point; zero asks for one.
+    /// The copy point. Zero lets this node choose it.
     pub at: Lsn,
-    /// The first page.
+    /// The first page to copy.
     pub from: PageId,
-    /// So much at most, but one page at least.
+    /// The size limit of the reply, which always has at least one page.
     pub max_bytes: u32,
 }
 
-/// What answers a `CopyPages`.
+/// The plan for building the reply to a `CopyPages` request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CopyPlan {
-    /// The copy's point.
+    /// The copy point: the images contain all records at or below this LSN.
     pub point: Lsn,
     /// Highest VDL seen here.
     pub vdl: Lsn,
-    /// No image is newer.
+    /// The segment's PGMRPL. No image in the reply is newer.
     pub pgmrpl: Lsn,
-    /// How each page is made.
+    /// The base image and records from which to build each page.
     pub pages: Vec<PagePlan>,
-    /// Where the next part starts.
+    /// The page at which the next request should start.
     pub next: Option<PageId>,
 }
 
 impl CopyPlan {
-    /// The pages from `from` on, as many as `max_bytes` asks for, one at least, of one block of the page map at most. Fails
-    /// where that block must be loaded first.
+    /// Plans the pages starting at `from`: as many as fit in `max_bytes`, at least one, and all from one page map block. Returns
+    /// that block as the error if it must be loaded first.
     pub fn new(slot: &SegmentSlot, point: Lsn, from: PageId, max_bytes: u32) -> Result<CopyPlan, MapBlock> {
         let limit = (max_bytes as usize / PAGE_SIZE).clamp(1, PAGES_MAX);
         let (pages, next) = slot.pages.pages_from(from, limit)?;
         let plans = pages.into_iter().map(|page| slot.pages.plan(page, point));
-        // A page that is younger than the point is made by the log above it.
+        // Skip pages created after the copy point: the log above it creates them.
         let pages = plans.filter(|plan| plan.base.is_some() || !plan.records.is_empty()).collect();
         let (vdl, pgmrpl) = (slot.segment.vdl(), slot.segment.pgmrpl());
         Ok(CopyPlan { point, vdl, pgmrpl, pages, next })

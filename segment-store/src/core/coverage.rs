@@ -1,7 +1,7 @@
-//! Which stretches of a segment's log are known, as half-open ranges of LSNs.
+//! The parts of a segment's log that have been received, as half-open LSN ranges.
 //!
-//! A batch says: behind the record `prev_pg`, up to and including `last`, these are all the records of this
-//! protection group. So it covers `(prev_pg, last]` whole, and the chain has a hole exactly where nothing covers it.
+//! A batch contains all records of its protection group after `prev_pg`, up to and including `last`. It therefore covers all of
+//! `(prev_pg, last]`, and the chain has a hole exactly where no batch covers it.
 
 use std::collections::BTreeMap;
 
@@ -56,7 +56,7 @@ impl Coverage {
         self.spans.get(&Lsn::ZERO).copied().unwrap_or(Lsn::ZERO)
     }
 
-    /// The end of the range that holds `from`, or `from` itself: what is known without a hole behind it.
+    /// Returns the LSN up to which the log after `from` has no hole, or `from` itself if no range contains it.
     #[must_use]
     pub fn reaches(&self, from: Lsn) -> Lsn {
         self.spans.range(..=from).next_back().map_or(from, |(_, end)| from.max(*end))

@@ -1,16 +1,16 @@
-//! What the hot log holds: batches exactly as they came, and the few facts about a segment that must survive.
+//! Hot log entries: batches exactly as they were received, and control entries for segment state that must survive a restart.
 //!
-//! Encoding of one entry, inside a group of the log: `kind` u32, `length` u32, then `length` bytes. The bytes of a
-//! batch are the batch; those of a control entry start with volume u64 and protection group u32 and go on with
+//! Within a write group, an entry is encoded as `kind` u32, `length` u32, then `length` bytes. For a batch these bytes are the
+//! batch itself. A control entry starts with the volume u64 and the protection group u32, and continues as follows:
 //!
 //! | kind | entry | rest |
 //! | --- | --- | --- |
-//! | 1 | batch | (the batch itself, nothing in front) |
+//! | 1 | batch | (the batch itself, without a prefix) |
 //! | 2 | full segment created | volume epoch u64, membership epoch u64 |
 //! | 3 | epochs recorded | volume epoch u64, membership epoch u64 |
-//! | 4 | truncation list recorded, in place of the one before | count u32, then epoch u64, from u64, to u64 of each |
-//! | 5 | pages copied from peers | point u64, VDL u64, PGMRPL u64, 1 while pages are missing u32, the first of them u64 |
-//! | 6 | segment dropped: this node is no member of its group any more, or the volume is gone | |
+//! | 4 | truncation list recorded, replacing the previous one | count u32, then epoch u64, from u64, to u64 of each |
+//! | 5 | pages copied from peers | point u64, VDL u64, PGMRPL u64, 1 while pages are missing u32, first missing page u64 |
+//! | 6 | segment dropped: this node left the protection group, or the volume was deleted | |
 //! | 7 | tail segment created | volume epoch u64, membership epoch u64 |
 
 use bytes::Bytes;
@@ -23,13 +23,12 @@ use sextant_redo::{
 
 use super::Copied;
 
-/// A place in a node's hot log: file number in the upper 32 bits, byte offset in the file below. Places order as the
-/// log was written.
+/// A position in a node's hot log: the file number in the upper 32 bits and the byte offset in the lower 32. Addresses sort in
+/// write order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Hash)]
 pub struct LogAddress(pub u64);
 
 impl LogAddress {
-    /// Byte `offset` of file `file`.
     #[must_use]
     pub fn new(file: u32, offset: u32) -> LogAddress {
         LogAddress(u64::from(file) << 32 | u64::from(offset))
@@ -47,7 +46,7 @@ impl LogAddress {
         self.0 as u32
     }
 
-    /// `bytes` further on in the same file.
+    /// Returns the address `bytes` later in the same file.
     #[must_use]
     pub fn advance(self, bytes: u32) -> LogAddress {
         LogAddress(self.0 + u64::from(bytes))
@@ -57,28 +56,28 @@ impl LogAddress {
 /// One entry of the hot log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Entry {
-    /// A batch, checked.
+    /// A validated batch of redo records.
     Batch(Batch),
-    /// The segment exists, with these epochs, and is of this kind.
+    /// The segment was created with these epochs and this kind.
     Created(SegmentId, Epochs, SegmentKind),
     /// The segment was opened under these epochs.
     Epochs(SegmentId, Epochs),
-    /// These are the segment's truncation ranges, and no others.
+    /// The segment's complete list of truncation ranges, which replaces the previous list.
     Truncations(SegmentId, Vec<TruncationRange>),
-    /// The segment and its pages are gone, and their space is free.
+    /// The segment and its pages were dropped, and their space is free.
     Dropped(SegmentId),
-    /// Pages were copied from peers. Written only behind a durable checkpoint that names their images.
+    /// Progress of a page copy from peers. Written only after a durable checkpoint that includes the copied images.
     Copied(SegmentId, Copied),
 }
 
-/// Why bytes are not an entry.
+/// Why a log entry could not be decoded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum EntryError {
-    /// Not an entry at all.
+    /// The entry's encoding is invalid.
     #[error("malformed log entry: {0}")]
     Malformed(#[from] DecodeError),
-    /// An entry with a bad batch in it.
+    /// The entry contains an invalid batch.
     #[error("log entry holds a bad batch: {0}")]
     Batch(#[from] BatchError),
 }
@@ -92,10 +91,10 @@ const DROPPED: u32 = 6;
 const TAIL_CREATED: u32 = 7;
 
 impl Entry {
-    /// Bytes in front of every entry.
+    /// The size of an entry's header in bytes.
     pub const HEADER: usize = 8;
 
-    /// The header of a batch.
+    /// Returns the batch header, if this entry is a batch.
     #[must_use]
     pub fn batch_header(&self) -> Option<&BatchHeader> {
         match self {
@@ -104,7 +103,7 @@ impl Entry {
         }
     }
 
-    /// Whose entry it is.
+    /// Returns the segment that the entry belongs to.
     #[must_use]
     pub fn segment(&self) -> SegmentId {
         match self {
@@ -130,7 +129,7 @@ impl Entry {
             }
     }
 
-    /// Hands the entry's bytes to `put`, in order.
+    /// Passes the entry's encoded bytes to `put`, in order.
     pub fn encode(&self, put: &mut dyn FnMut(&[u8])) {
         let kind = match self {
             Entry::Batch(_) => BATCH,
@@ -171,7 +170,7 @@ impl Entry {
         }
     }
 
-    /// Reads the entry at `at` in `group` and says where the next one starts.
+    /// Decodes the entry at offset `at` in `group`. Also returns the offset of the next entry.
     pub fn decode(group: &Bytes, at: usize) -> Result<(Entry, usize), EntryError> {
         let mut r = Reader::new(group.get(at..).ok_or(DecodeError::Truncated)?);
         let kind = r.u32()?;

@@ -1,20 +1,20 @@
-//! The list of batches and pending records that a checkpoint keeps, so that a start reads the log only from some place on: it
-//! names what lies in front of that place. It is made in steps while the node serves.
+//! The serialized index of batches and pending records that a checkpoint stores. It describes the log before some address, so that
+//! startup replays only the log after that address. The list is built incrementally while the node serves requests.
 //!
-//! What must hold:
-//! - the place is in front of where the log ends when the list is begun, so nothing is added to what it names meanwhile;
-//! - the checkpoint that names the list is written behind its last step, and no truncation came between ([`Store::cuts`]):
-//!   then a record that is in the list and live is pending, or in an image that this very checkpoint names;
-//! - what lies in freed log is left out when the list is read.
+//! Invariants:
+//! - The address is before the end of the log when the list is started, so the part that it describes does not grow meanwhile.
+//! - The checkpoint that refers to the list is written after the list's last step, with no truncation in between
+//!   ([`Store::cuts`]). Every live record in the list is then either pending or in a page image of that same checkpoint.
+//! - Entries that point into freed log are skipped when the list is read.
 //!
 //! ```text
-//! sections, each behind a tag byte:
-//! 1  segment: volume, pg, count of batches; of each batch: first LSN less that of the one before, first less its link,
-//!    last less first, epoch, address, bytes, count of live LSNs known above the VDL, each less the one before (from first)
-//! 2  page of the segment before it: page less the page before, count of records; of each: LSN less that of the one
-//!    before, address of its batch, bytes of the batch, place in the batch, bytes, CRC32C as u32
+//! sections, each after a tag byte:
+//! 1  segment: volume, pg, count of batches; per batch: first LSN minus the previous batch's, first minus its link,
+//!    last minus first, epoch, address, bytes, count of live LSNs known above the VDL, each as a delta (starting from first)
+//! 2  page of the preceding segment: page minus the previous page, count of records; per record: LSN minus the previous
+//!    record's, address of its batch, bytes of the batch, offset in the batch, bytes, CRC32C as u32
 //! 0  end
-//! all numbers are varints where nothing else is said
+//! all numbers are varints unless stated otherwise
 //! ```
 
 use std::ops::Bound;
@@ -28,15 +28,15 @@ const END: u8 = 0;
 const SEGMENT: u8 = 1;
 const PAGE: u8 = 2;
 
-/// Bytes that are no list.
+/// The error for a malformed list of pending records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("malformed list of pending records: {0}")]
 pub struct ImageError(#[from] DecodeError);
 
-/// Makes the list, step by step.
+/// Incrementally serializes a checkpoint's list of batches and pending records.
 #[derive(Debug)]
 pub struct ImageWriter {
-    /// What lies from here on is not listed.
+    /// Log at or after this address is not listed.
     end: LogAddress,
     out: Vec<u8>,
     cuts: u64,
@@ -47,13 +47,13 @@ pub struct ImageWriter {
 }
 
 impl ImageWriter {
-    /// Begins a list of what `store` holds in the log in front of `end`.
+    /// Starts a list of the batches and pending records of `store` that are before `end` in the log.
     #[must_use]
     pub fn new(store: &Store, end: LogAddress) -> ImageWriter {
         ImageWriter { end, out: Vec::new(), cuts: store.cuts(), at: None, page_before: 0, complete: false }
     }
 
-    /// Looks at `records` more, or a few more than that. True when the list is complete.
+    /// Processes about `records` more records. Returns true when the list is complete.
     pub fn step(&mut self, store: &Store, mut records: usize) -> bool {
         while records > 0 && !self.complete {
             let Some((segment, from)) = self.at else {
@@ -95,7 +95,7 @@ impl ImageWriter {
         self.page_before = 0;
     }
 
-    /// The complete list; `None` when log was cut off since it was begun, so that it must be made anew.
+    /// Returns the complete list, or `None` if log was truncated since it was started, in which case it must be rebuilt.
     #[must_use]
     pub fn finish(self, store: &Store) -> Option<Vec<u8>> {
         (self.complete && self.cuts == store.cuts()).then_some(self.out)
@@ -145,27 +145,28 @@ fn put_page<'a>(
     }
 }
 
-/// Reads a list back into a store over the segments of its checkpoint. Total: any bytes give a store or an error.
+/// Loads a checkpoint's list of batches and pending records into a store that already has the checkpoint's segments. It never
+/// panics on malformed input.
 #[derive(Debug)]
 pub struct ImageReader<'a> {
     reader: Reader<'a>,
-    /// Log below it was freed.
+    /// The log below this address has been freed.
     floor: LogAddress,
 }
 
-/// Adds a distance to what it counts from.
+/// Adds a delta to its base, checking for overflow.
 fn add(before: u64, distance: u64) -> Result<u64, DecodeError> {
     before.checked_add(distance).ok_or(DecodeError::OutOfRange { what: "distance in a list" })
 }
 
 impl<'a> ImageReader<'a> {
-    /// Over the bytes of a list; log below `floor` was freed since.
+    /// Creates a reader for a serialized list. The log below `floor` has been freed since the list was written.
     #[must_use]
     pub fn new(bytes: &'a [u8], floor: LogAddress) -> ImageReader<'a> {
         ImageReader { reader: Reader::new(bytes), floor }
     }
 
-    /// Puts everything into `store`.
+    /// Loads the listed batches and pending records into `store`.
     pub fn read(mut self, store: &mut Store) -> Result<(), ImageError> {
         let (mut segment, mut page_before) = (None, 0);
         loop {

@@ -1,9 +1,9 @@
-//! The page index of one segment: for each page its base image (a slot of the page store, or the zero page) and the
-//! records behind it that still lie only in the log.
+//! The page index of one segment. For each page it holds the base image (a slot of the page store, or the zero page) and the later
+//! records, which exist only in the log.
 //!
-//! What must hold: the pending records of a page are in LSN order, all above its base; a page that has neither is the
-//! zero page. Where the block of the map that knows the base is not in memory, records that the base holds already may be
-//! among the pending ones, when a batch came twice: they are dropped when the block is there.
+//! Invariants: a page's pending records are in LSN order and all above its base. A page with neither is the zero page. As an
+//! exception, if a batch arrives twice while the page's map block is not in memory, records that the base already contains may be
+//! listed as pending. They are dropped when the block is loaded.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,25 +13,24 @@ use super::chains::Chains;
 use super::map::{BLOCK_PAGES, BlockBytes, Looked, MapBlock, PageMap};
 use super::{Cut, LogAddress};
 
-/// A place of the page store, counted in pages.
+/// A position in the page store file, in units of one page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Slot(pub u32);
 
 /// The newest materialized image of a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PageBase {
-    /// Its page LSN, checked at each read from disk.
+    /// The image's page LSN, which is verified on each read from disk.
     pub lsn: Lsn,
-    /// Where it lies.
+    /// The slot that holds the image.
     pub slot: Slot,
 }
 
 /// A record that is not in a page image yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PendingRecord {
-    /// Its LSN.
     pub lsn: Lsn,
-    /// Where its batch starts.
+    /// The log address of the record's batch.
     pub batch: LogAddress,
     /// Bytes of the batch.
     pub batch_len: u32,
@@ -44,28 +43,28 @@ pub struct PendingRecord {
 }
 
 impl PendingRecord {
-    /// Where the record itself starts.
+    /// Returns the log address of the record.
     #[must_use]
     pub fn at(&self) -> LogAddress {
         self.batch.advance(self.offset)
     }
 }
 
-/// What makes one page as of one read point.
+/// The base image and redo records needed to build one page as of a read point.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PagePlan {
-    /// Which page.
     pub page: PageId,
-    /// Start from this image, or from the zero page.
+    /// The image to start from. `None` means the zero page.
     pub base: Option<PageBase>,
-    /// This block of the page map says what the base is; to be read and given to [`PagePlan::resolve`] first.
+    /// The page map block that locates the base image, if it is not in memory. The caller must read it and pass it to
+    /// [`PagePlan::resolve`] first.
     pub block: Option<MapBlock>,
-    /// Then apply these, in order.
+    /// The records to apply to the base image, in order.
     pub records: Vec<PendingRecord>,
 }
 
 impl PagePlan {
-    /// The block that the plan waited for is `bytes`.
+    /// Completes the plan with the contents of the page map block that it was missing.
     pub fn resolve(&mut self, bytes: &BlockBytes) {
         self.block = None;
         self.base = bytes.get(self.page);
@@ -75,13 +74,13 @@ impl PagePlan {
     }
 }
 
-/// Those of a page's records that are at or below `lsn`.
+/// Returns the prefix of a page's records that is at or below `lsn`.
 #[must_use]
 pub fn up_to(chain: &[PendingRecord], lsn: Lsn) -> &[PendingRecord] {
     &chain[..chain.partition_point(|record| record.lsn <= lsn)]
 }
 
-/// One pending record fewer in `file`.
+/// Decrements the count of pending records in `file`.
 fn forget(per_file: &mut BTreeMap<u32, usize>, file: u32) {
     if let Some(count) = per_file.get_mut(&file) {
         *count -= 1;
@@ -91,7 +90,7 @@ fn forget(per_file: &mut BTreeMap<u32, usize>, file: u32) {
     }
 }
 
-/// See the module.
+/// The base image and pending records of each page of a segment.
 #[derive(Debug, Clone, Default)]
 pub struct PageIndex {
     pending: Chains,
@@ -102,14 +101,16 @@ pub struct PageIndex {
 }
 
 impl PageIndex {
-    /// The index over the blocks that a checkpoint names; pending records come back from its list and with the log.
+    /// Restores the index from a checkpoint's page map blocks. Pending records are added later, from the checkpoint's list and
+    /// from log replay.
     #[must_use]
     pub fn restore(blocks: impl IntoIterator<Item = MapBlock>) -> PageIndex {
         PageIndex { map: PageMap::restore(blocks), ..PageIndex::default() }
     }
 
-    /// Adds live records of one batch, which lies in log file `file`. `grew` is called with how many are pending on each page now. A record
-    /// that is in the page's image is ignored; one that is pending already is only moved, to this copy if it `counts`.
+    /// Adds the live records of one batch in log file `file`, and calls `grew` with each page's new count of pending records. A
+    /// record that the page's image already contains is ignored. A record that is already pending is repointed to this copy of the
+    /// batch if `counts` is set.
     pub fn insert(
         &mut self,
         records: impl Iterator<Item = (PageId, PendingRecord)>,
@@ -119,7 +120,7 @@ impl PageIndex {
     ) {
         let mut all = 0;
         for (page, record) in records {
-            // Above a pending record is above the image.
+            // A record that is newer than a pending one is also newer than the image.
             let pushed = self.pending.get_mut(page).and_then(|chain| chain.push_behind(record));
             let (added, pending) = match pushed {
                 Some(pending) => (true, pending),
@@ -134,8 +135,8 @@ impl PageIndex {
         }
     }
 
-    /// Adds a record that is the first of its page, or not its last: says whether there is one more, and how many there
-    /// are.
+    /// Adds a record that is the page's first pending record or arrived out of order. Returns whether it was new, and the page's
+    /// count of pending records.
     fn insert_out_of_order(&mut self, page: PageId, record: PendingRecord, counts: bool) -> (bool, usize) {
         if let Looked::Known(Some(base)) = self.map.get(page)
             && base.lsn >= record.lsn
@@ -155,7 +156,7 @@ impl PageIndex {
         (before.is_none(), pending)
     }
 
-    /// Puts the pending records of a page back that the list of a checkpoint names.
+    /// Restores a page's pending records from a checkpoint's list.
     pub fn put_back(&mut self, page: PageId, chain: Vec<PendingRecord>) {
         if chain.is_empty() {
             return;
@@ -165,14 +166,14 @@ impl PageIndex {
             *self.per_file.entry(record.batch.file()).or_default() += 1;
         }
         if let Some(before) = self.pending.insert(page, chain.into()) {
-            // A list names a page once; whatever came of another one is not counted twice.
+            // A list should name each page once. If it does not, avoid counting the replaced records.
             self.pending_records -= before.len();
             before.iter().for_each(|record| forget(&mut self.per_file, record.batch.file()));
         }
     }
 
-    /// Takes a block of the page map as it is read at a start: drops pending records that its images hold, and keeps the
-    /// block if `keep`.
+    /// Processes a page map block read at startup: drops the pending records that its images contain, and caches the block if
+    /// `keep` is set.
     pub fn restore_block(&mut self, block: MapBlock, bytes: BlockBytes, keep: bool) {
         if self.map.load(block, bytes) {
             self.drop_done(block.number);
@@ -182,8 +183,8 @@ impl PageIndex {
         }
     }
 
-    /// The block of the map at `lost` cannot be read; these images of its pages came from a peer, each with every record
-    /// that the lost one had. False when the map has moved on.
+    /// Rebuilds the unreadable map block `lost` from a peer's images of its pages. Each image must contain every record that the
+    /// lost image had. Returns false if the block has been loaded or replaced meanwhile.
     pub fn rebuild(&mut self, lost: MapBlock, images: &[(PageId, PageBase)]) -> bool {
         let rebuilt = self.map.rebuild(lost, images);
         if rebuilt {
@@ -219,7 +220,7 @@ impl PageIndex {
         self.pending.get(page).map_or(&[], |chain| up_to(chain, lsn))
     }
 
-    /// What makes `page` as of `read_point`.
+    /// Returns the plan for building `page` as of `read_point`.
     #[must_use]
     pub fn plan(&self, page: PageId, read_point: Lsn) -> PagePlan {
         let wanted = self.ready(page, read_point);
@@ -230,7 +231,7 @@ impl PageIndex {
         PagePlan { page, base, block, records: wanted.to_vec() }
     }
 
-    /// Takes a block of the page map that was read. True when it is in memory now because of this.
+    /// Caches a page map block that was read from disk. Returns false if it was already cached or is outdated.
     pub fn load(&mut self, block: MapBlock, bytes: BlockBytes) -> bool {
         let loaded = self.map.load(block, bytes);
         if loaded {
@@ -239,7 +240,7 @@ impl PageIndex {
         loaded
     }
 
-    /// Drops pending records that the images of a block hold.
+    /// Drops the pending records that are already contained in the images of map block `number`.
     fn drop_done(&mut self, number: u64) {
         let first = PageId(number.saturating_mul(BLOCK_PAGES));
         let last = PageId(first.0.saturating_add(BLOCK_PAGES - 1));
@@ -267,8 +268,8 @@ impl PageIndex {
         }
     }
 
-    /// The pages from `from` on that were ever written, in order: at most `limit` of them, all of one block of the map; and
-    /// where to go on, if not at the end. Fails where that block must be loaded first.
+    /// Returns up to `limit` existing pages starting at `from`, in order and all from one map block, and the page to continue at,
+    /// if any. Returns that block as the error if it must be loaded first.
     pub fn pages_from(&self, from: PageId, limit: usize) -> Result<(Vec<PageId>, Option<PageId>), MapBlock> {
         let mapped = self.map.numbers_from(from.0 / BLOCK_PAGES).next();
         let pending = self.pending.from(from).next().map(|(page, _)| page.0 / BLOCK_PAGES);
@@ -294,35 +295,35 @@ impl PageIndex {
         Ok((pages, behind.filter(more)))
     }
 
-    /// Where the first pending record of `page` lies, and how many are pending.
+    /// Returns the batch address of the first pending record of `page`, and the number of its pending records.
     #[must_use]
     pub fn chain(&self, page: PageId) -> Option<(LogAddress, usize)> {
         let chain = self.pending.get(page)?;
         chain.first().map(|record| (record.batch, chain.len()))
     }
 
-    /// An image of `page` with everything at or below `base.lsn` now lies in the page store. Returns the image that it
-    /// replaces. Fails, having changed nothing, where a block of the page map must be loaded first.
+    /// Records that the page store now has an image of `page` with all records up to `base.lsn`, and returns the replaced image.
+    /// If a page map block must be loaded first, changes nothing and returns that block as the error.
     pub fn materialized(&mut self, page: PageId, base: PageBase) -> Result<Option<PageBase>, MapBlock> {
         let before = self.map.set(page, base)?;
         self.drop_up_to(page, base.lsn);
         Ok(before)
     }
 
-    /// The first log file from `from` on that a pending record needs.
+    /// Returns the first log file, at or after `from`, that holds a pending record.
     #[must_use]
     pub fn first_file_needed(&self, from: u32) -> Option<u32> {
         self.per_file.range(from..).next().map(|(file, _)| *file)
     }
 
-    /// The batches in log files up to `file` that pending records lie in, with their lengths.
+    /// Returns the address and length of each batch in log files up to `file` that holds a pending record.
     pub fn batches_needed(&self, file: u32) -> BTreeMap<LogAddress, u32> {
         let needed =
             self.pending.iter().flat_map(|(_, chain)| &**chain).filter(|record| record.batch.file() <= file);
         needed.map(|record| (record.batch, record.batch_len)).collect()
     }
 
-    /// The pages that wait for records of the batch at `at`, each with the last such record.
+    /// Returns the pages that have pending records in the batch at `at`, each with the LSN of its last such record.
     #[must_use]
     pub fn waiting_for(&self, at: LogAddress) -> Vec<(PageId, Lsn)> {
         let last = |chain: &[PendingRecord]| chain.iter().rev().find(|r| r.batch == at).map(|r| r.lsn);
@@ -335,23 +336,23 @@ impl PageIndex {
         self.pending_records
     }
 
-    /// The pages with pending records from `from` on, in order.
+    /// Returns the pages at or after `from` that have pending records, in page order.
     pub fn pending_from(&self, from: PageId) -> impl Iterator<Item = (PageId, &[PendingRecord])> + '_ {
         self.pending.from(from).map(|(page, chain)| (page, &chain[..]))
     }
 
-    /// Where the images are.
+    /// Returns the page map, which locates the page images.
     #[must_use]
     pub fn map(&self) -> &PageMap {
         &self.map
     }
 
-    /// The same, to write its blocks and to give them up.
+    /// Returns the page map mutably, for writing and evicting its blocks.
     pub fn map_mut(&mut self) -> &mut PageMap {
         &mut self.map
     }
 
-    /// Panics when a rule of the module is broken.
+    /// Panics if an invariant of this module is violated.
     pub fn check_invariants(&self) {
         self.pending.check_invariants();
         for (page, chain) in self.pending.iter() {

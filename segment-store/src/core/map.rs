@@ -1,12 +1,12 @@
-//! The page map of one segment: which slot of the page store holds the newest image of a page, and at which page LSN. It
-//! lies on the device in blocks of 8 KiB, each for 680 pages in a row; memory holds where every block lies (16 bytes for
-//! 5 MiB of pages) and as many blocks as the node's budget allows.
+//! The page map of one segment: for each page, the page store slot of its newest image and that image's page LSN. The map is
+//! stored in 8 KiB blocks, each covering 680 consecutive pages. Memory holds the location of every block (16 bytes per 5 MiB of
+//! pages) and caches as many blocks as the node's budget allows.
 //!
-//! What must hold:
-//! - a block on the device is never changed: a changed one goes to a new slot, and the checkpoint names it with its
-//!   checksum, so a lost, misdirected or torn write of a block is found when it is read;
-//! - what differs from the device is in memory (`dirty`) until it is written, and is not given up before;
-//! - no I/O here: where a block is missing, [`Looked::InBlock`] says which one the shell has to read.
+//! Invariants:
+//! - A block on disk is never overwritten. A modified block goes to a new slot, and the checkpoint records its checksum, so a
+//!   lost, misdirected or torn write is detected when the block is read.
+//! - A modified block (`dirty`) is not evicted until it has been written.
+//! - This module does no I/O. When a block is not cached, [`Looked::InBlock`] names the block that the caller must read.
 //!
 //! ```text
 //! 0..4    magic "SXM1"
@@ -28,23 +28,23 @@ const CRC_AT: usize = 4;
 const CHECKED_FROM: usize = 8;
 const HEADER: usize = 32;
 const ENTRY: usize = 12;
-/// Pages of one block.
+/// The number of pages that one map block covers.
 pub const BLOCK_PAGES: u64 = 680;
 
 const _: () = assert!(HEADER + ENTRY * BLOCK_PAGES as usize == PAGE_SIZE);
 
-/// A block on the device.
+/// The location and checksum of a page map block on disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MapBlock {
-    /// Its number: that of its pages divided by [`BLOCK_PAGES`].
+    /// The block number: a page number divided by [`BLOCK_PAGES`].
     pub number: u64,
-    /// Where it lies.
+    /// The page store slot that holds the block.
     pub slot: Slot,
-    /// Its checksum.
+    /// The block's CRC32C.
     pub crc: u32,
 }
 
-/// Bytes that are not the block that is meant.
+/// The error for a map block with an unexpected checksum, magic or block number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
     "block {} of the page map has checksum {computed:#010x}, not {:#010x}, or is another one",
@@ -56,7 +56,7 @@ pub struct WrongBlock {
     computed: u32,
 }
 
-/// The bytes of a block.
+/// The contents of a page map block.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BlockBytes(Box<[u8; PAGE_SIZE]>);
 
@@ -68,7 +68,7 @@ impl BlockBytes {
         BlockBytes(bytes)
     }
 
-    /// Checks bytes that were read for `wanted`.
+    /// Verifies that `bytes` are the block `wanted`.
     pub fn check(bytes: &[u8], wanted: MapBlock) -> Result<BlockBytes, WrongBlock> {
         let wrong = |computed| WrongBlock { wanted, computed };
         let bytes: &[u8; PAGE_SIZE] = bytes.try_into().map_err(|_| wrong(0))?;
@@ -86,7 +86,7 @@ impl BlockBytes {
         crc
     }
 
-    /// The image of a page of this block.
+    /// Returns the newest image of `page`, which must belong to this block.
     #[must_use]
     pub fn get(&self, page: PageId) -> Option<PageBase> {
         self.entry((page.0 % BLOCK_PAGES) as usize)
@@ -112,49 +112,49 @@ impl BlockBytes {
         (0..BLOCK_PAGES as usize).filter_map(move |at| Some((page(at), self.entry(at)?)))
     }
 
-    /// The bytes as they go to the device.
+    /// Returns the block's on-disk representation.
     #[must_use]
     pub fn bytes(&self) -> &[u8; PAGE_SIZE] {
         &self.0
     }
 }
 
-/// What the map says of a page.
+/// The result of a page map lookup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Looked {
-    /// Its newest image, or that it has none.
+    /// The page's newest image, or `None` if it has no image.
     Known(Option<PageBase>),
-    /// This block says it, and it is not in memory.
+    /// The page's entry is in this block, which is not in memory.
     InBlock(MapBlock),
 }
 
 #[derive(Debug, Clone)]
 struct Cached {
     bytes: BlockBytes,
-    /// Counts changes, to see whether one came while the block was being written.
+    /// A modification counter, to detect changes made while the block was being written.
     changes: u64,
-    /// Looked at since the hand of the clock last passed.
+    /// The reference bit for clock eviction.
     used: Cell<bool>,
 }
 
-/// A changed block on its way to the device.
+/// A copy of a dirty map block that is being written to disk.
 #[derive(Debug)]
 pub struct BlockOut {
-    /// Which.
+    /// The block number.
     pub number: u64,
-    /// Sealed.
+    /// The block's contents, with the checksum set.
     pub bytes: BlockBytes,
     crc: u32,
     changes: u64,
 }
 
-/// See the module.
+/// Maps each page of a segment to its newest image, through a cache of map blocks.
 #[derive(Debug, Clone, Default)]
 pub struct PageMap {
     places: BTreeMap<u64, MapBlock>,
     cached: BTreeMap<u64, Cached>,
     dirty: BTreeSet<u64>,
-    /// Where the search for a block to give up goes on.
+    /// The clock hand: the block number at which the next eviction search starts.
     hand: u64,
 }
 
@@ -163,7 +163,7 @@ fn block_of(page: PageId) -> u64 {
 }
 
 impl PageMap {
-    /// The map whose blocks a checkpoint names.
+    /// Restores the map from the block locations in a checkpoint.
     #[must_use]
     pub fn restore(blocks: impl IntoIterator<Item = MapBlock>) -> PageMap {
         let places = blocks.into_iter().map(|block| (block.number, block)).collect();
@@ -184,7 +184,8 @@ impl PageMap {
         }
     }
 
-    /// Says where the newest image of a page lies, and what it replaces. Fails where the page's block must be loaded first.
+    /// Records the location of a page's newest image and returns the previous one. Returns the page's block as the error if it
+    /// must be loaded first.
     pub fn set(&mut self, page: PageId, base: PageBase) -> Result<Option<PageBase>, MapBlock> {
         let number = block_of(page);
         if !self.cached.contains_key(&number) {
@@ -205,7 +206,7 @@ impl PageMap {
         Ok(before)
     }
 
-    /// Takes a block that was read, unless the map has moved on. True when it is in memory now because of this.
+    /// Caches a block that was read from disk. Returns false if it was already cached or is outdated.
     pub fn load(&mut self, block: MapBlock, bytes: BlockBytes) -> bool {
         if self.places.get(&block.number) != Some(&block) || self.cached.contains_key(&block.number) {
             return false;
@@ -214,7 +215,7 @@ impl PageMap {
         true
     }
 
-    /// Gives up a block that is not dirty.
+    /// Evicts a block, unless it is dirty.
     pub fn unload(&mut self, number: u64) {
         if !self.dirty.contains(&number) {
             self.cached.remove(&number);
@@ -227,7 +228,7 @@ impl PageMap {
         cached.into_iter().flat_map(move |cached| cached.bytes.images(number))
     }
 
-    /// Changed blocks, at most `limit`, ready to be written.
+    /// Returns copies of up to `limit` dirty blocks, ready to be written.
     pub fn changed(&mut self, limit: usize) -> Vec<BlockOut> {
         let mut out = Vec::new();
         for number in self.dirty.iter().take(limit) {
@@ -240,8 +241,8 @@ impl PageMap {
         out
     }
 
-    /// A changed block is in `slot` now. Returns the slot that is no longer needed: of the block before, or, when the block
-    /// was changed again meanwhile, the new one.
+    /// Records that a dirty block was written to `slot`. Returns the slot to free: that of the previous version, or `slot` itself
+    /// if the block was modified again during the write.
     pub fn written(&mut self, out: &BlockOut, slot: Slot) -> Option<Slot> {
         let unchanged = self.cached.get(&out.number).is_some_and(|cached| cached.changes == out.changes);
         if !unchanged {
@@ -252,9 +253,9 @@ impl PageMap {
         self.places.insert(out.number, place).map(|before| before.slot)
     }
 
-    /// Gives up one block that is not dirty and was not looked at lately; false when every one is dirty.
+    /// Evicts one clean block that was not used recently. Returns false if all cached blocks are dirty.
     pub fn give_up_one(&mut self) -> bool {
-        // At the second pass nothing counts as looked at any more.
+        // The first pass clears the reference bits, so the second finds any clean block.
         for _ in 0..2 {
             let ahead = self.cached.range(self.hand..).chain(self.cached.range(..self.hand));
             let mut found = None;
@@ -273,7 +274,7 @@ impl PageMap {
         false
     }
 
-    /// Where every block that was ever written lies, in order. What is dirty is newer in memory.
+    /// Returns the on-disk locations of all written blocks, in order. Dirty blocks have a newer version in memory.
     pub fn blocks(&self) -> impl Iterator<Item = MapBlock> + '_ {
         self.places.values().copied()
     }
@@ -293,7 +294,7 @@ impl PageMap {
         })
     }
 
-    /// Where a block lies, if it was ever written.
+    /// Returns the on-disk location of a block, if it was ever written.
     #[must_use]
     pub fn place(&self, number: u64) -> Option<MapBlock> {
         self.places.get(&number).copied()
@@ -305,8 +306,8 @@ impl PageMap {
         self.cached.contains_key(&number)
     }
 
-    /// The block at `lost` cannot be read: these are the images of its pages now. False when the map has moved on, and
-    /// nothing has changed.
+    /// Replaces the unreadable block `lost` with one that lists `images`. Returns false, changing nothing, if the block has been
+    /// loaded or replaced meanwhile.
     pub fn rebuild(&mut self, lost: MapBlock, images: &[(PageId, PageBase)]) -> bool {
         if self.places.get(&lost.number) != Some(&lost) || self.cached.contains_key(&lost.number) {
             return false;
@@ -318,13 +319,13 @@ impl PageMap {
         true
     }
 
-    /// The block cannot be read, and what it names is free for others: from now on it is never believed, whatever a later
-    /// read of it brings.
+    /// Invalidates the expected checksum of an unreadable block, so that later reads of it keep failing. The slots that it refers
+    /// to may be reused, so its contents must never be trusted again.
     pub fn disbelieve(&mut self, lost: MapBlock, error: &WrongBlock) {
         self.places.insert(lost.number, MapBlock { crc: !error.computed, ..lost });
     }
 
-    /// A block on the device went bad: it is to be written anew. False when it is not in memory, and so is lost.
+    /// Marks a block dirty because its on-disk copy is corrupt. Returns false if the block is not cached, and is therefore lost.
     pub fn write_again(&mut self, number: u64) -> bool {
         let loaded = self.is_loaded(number);
         if loaded {
@@ -333,19 +334,19 @@ impl PageMap {
         loaded
     }
 
-    /// Blocks in memory.
+    /// Returns the number of cached blocks.
     #[must_use]
     pub fn cached_blocks(&self) -> usize {
         self.cached.len()
     }
 
-    /// Blocks that differ from the device.
+    /// Returns the number of dirty blocks.
     #[must_use]
     pub fn dirty_blocks(&self) -> usize {
         self.dirty.len()
     }
 
-    /// Panics when a rule of the module is broken.
+    /// Panics if an invariant of this module is violated.
     pub fn check_invariants(&self) {
         assert!(
             self.dirty.iter().all(|number| self.cached.contains_key(number)),

@@ -1,14 +1,12 @@
-//! The pure part of a storage node: what a segment knows, what it admits, what it answers. No clock, socket, file or
-//! randomness; requests and durable log entries go in, [`Action`]s come out, so a simulator can drive it.
+//! The pure state machine of a storage node: segment state, request admission and replies. It uses no clock, socket, file or
+//! randomness. Requests and durable log entries go in and [`Action`]s come out, so a simulator can drive it.
 //!
-//! State moves in two steps, and only the second one changes what readers see:
-//! 1. [`Store::on_request`] *admits* a request: epochs are checked and what must be written is handed out as an
-//!    [`Action::Write`];
-//! 2. [`Store::on_durable`] *applies* an entry once the log holds it durably. Recovery calls the same function with
-//!    the entries it finds, so the state after a restart is by construction the fold of the durable log.
+//! State changes in two steps, and only the second is visible to readers:
+//! 1. [`Store::on_request`] *admits* a request: it checks the epochs and returns what must be logged as an [`Action::Write`].
+//! 2. [`Store::on_durable`] *applies* an entry once it is durable in the log. Recovery calls the same function for the entries it
+//!    finds, so the state after a restart is by construction the result of replaying the durable log.
 //!
-//! Applying is idempotent and, for the entries of one segment, independent of how often the log is replayed over a
-//! checkpoint.
+//! Applying is idempotent: a segment's state does not depend on how often its entries are replayed over a checkpoint.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 

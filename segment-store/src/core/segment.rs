@@ -1,17 +1,16 @@
-//! One copy of one protection group: its epochs, its chain, its truncation ranges, its pages.
+//! The state of one segment (one copy of a protection group): its epochs, log chain and truncation ranges.
 //!
-//! What must hold:
-//! - epochs never go down, and nothing with a lower one is admitted once a higher one was seen, durable or not;
-//! - a higher membership epoch is taken over from a sender that holds the volume epoch, in front of what it came with; a higher
-//!   volume epoch only from `OpenSegment`;
-//! - batches are admitted only from a sender of exactly the segment's volume epoch, and only when the segment knows
-//!   that opening's truncation range (or was created under that epoch). Without the range, void records of an older
-//!   writer would look like live ones below the new writer's first batch;
-//! - a truncation list takes the place of the one before: a range that the opener did not learn of belongs to an opening
-//!   that never completed, and what it voided may have been found durable since;
-//! - the VDL and PGMRPL that batches carry only go up;
-//! - a tail has no pages, serves none and makes none; its log goes only up to where every full segment has it
-//!   ([`super::tail`]).
+//! Invariants:
+//! - Epochs never decrease. Once a higher epoch has been seen, durable or not, no request with a lower one is admitted.
+//! - A higher membership epoch is adopted from any sender with the current volume epoch, and is logged before that sender's
+//!   request. A higher volume epoch is adopted only from `OpenSegment`.
+//! - Batches are admitted only from a sender with exactly the segment's volume epoch, and only if the segment knows that epoch's
+//!   truncation range or was created in that epoch. Without the range, an older writer's void records below the new writer's first
+//!   batch would look live.
+//! - A truncation list replaces the previous one. A range unknown to the opening engine belongs to an open that never completed,
+//!   and the records that it voided may since have been found durable.
+//! - The VDL and PGMRPL learned from batches only increase.
+//! - A tail segment neither stores nor serves pages. It discards only log that every full segment has ([`super::tail`]).
 
 use sextant_redo::wire::{Epochs, SegmentError, SegmentState};
 use sextant_redo::{
@@ -21,9 +20,9 @@ use sextant_redo::{
 
 use super::{Chain, Copied, Copying, Coverage, Cut, LogAddress, StoredBatch, WrittenLog};
 
-/// Most ranges in one list, which must fit a group of the log.
+/// The maximum number of ranges in a truncation list, which must fit in one write group of the log.
 const RANGES_MAX: usize = 64 * 1024;
-/// A list of more ranges is long: log that makes them necessary is freed although there is space for it.
+/// Above this many truncation ranges, the log that keeps them alive is freed even if there is no shortage of space.
 const RANGES_MANY: usize = 1_000;
 
 /// What to do with an admitted append.
@@ -31,14 +30,14 @@ const RANGES_MANY: usize = 1_000;
 pub enum Admission {
     /// Write it to the log.
     Write,
-    /// The log already holds all of it durably: answer at once.
+    /// The whole batch is already durable in the log, so reply immediately.
     Known,
 }
 
-/// Everything about a segment that a checkpoint keeps besides its pages.
+/// The segment state that a checkpoint stores, apart from the pages.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SegmentParts {
-    /// What it keeps.
+    /// Whether this is a full or a tail segment.
     pub kind: SegmentKind,
     /// Volume epoch at creation.
     pub created: VolumeEpoch,
@@ -50,15 +49,15 @@ pub struct SegmentParts {
     pub vdl: Lsn,
     /// Highest PGMRPL seen.
     pub pgmrpl: Lsn,
-    /// Every live record above it is in the log.
+    /// Every live record above this LSN is in the hot log.
     pub log_start: Lsn,
-    /// What of the chain is known.
+    /// The LSN ranges that the segment has received.
     pub coverage: Coverage,
-    /// A copy of pages that is under way.
+    /// The page copy in progress, if any.
     pub copying: Option<Copying>,
 }
 
-/// See the module.
+/// One copy of a protection group: its epochs, log chain and truncation ranges.
 #[derive(Debug, Clone)]
 pub struct Segment {
     id: SegmentId,
@@ -71,9 +70,9 @@ pub struct Segment {
     chain: Chain,
     written: WrittenLog,
     copying: Option<Copying>,
-    /// Epochs including what waits to become durable: what is admitted by.
+    /// The epochs that requests are checked against. They include increases that are not durable yet.
     door: Epochs,
-    /// The truncation list that waits to become durable.
+    /// A truncation list that was admitted but is not durable yet.
     waiting: Option<Truncations>,
 }
 
@@ -85,7 +84,7 @@ impl Segment {
         Segment::restore(id, parts)
     }
 
-    /// The segment that a checkpoint describes.
+    /// Restores a segment from a checkpoint.
     #[must_use]
     pub fn restore(id: SegmentId, parts: SegmentParts) -> Segment {
         Segment {
@@ -104,25 +103,26 @@ impl Segment {
         }
     }
 
-    /// A start reads the log from there on. Some is kept in front of it.
+    /// Records that startup replay begins at `from`, and that some earlier log is retained without being read.
     pub fn read_log_from(&mut self, from: LogAddress) {
         self.written.begin_at(from);
     }
 
-    /// Epochs of the truncation ranges that void nothing in the log here. That stays so: nobody sends what is void.
+    /// Returns the epochs of the truncation ranges that void nothing in the local log. They stay obsolete, because void records
+    /// are never sent.
     #[must_use]
     pub fn obsolete_ranges(&self) -> Vec<VolumeEpoch> {
         self.written.obsolete(self.truncations.ranges())
     }
 
-    /// The log file up to which log is to be freed, because it keeps a long list of truncation ranges from being forgotten.
+    /// Returns the log file up to which log should be freed so that an overlong truncation list can shrink.
     #[must_use]
     pub fn last_file_of_many_ranges(&self) -> Option<u32> {
         let ranges = self.truncations.ranges();
         if ranges.len() > RANGES_MANY { self.written.last_void_file(ranges) } else { None }
     }
 
-    /// What a checkpoint keeps. `log_start` is what it will be once the log below `floor` is freed.
+    /// Returns the state to store in a checkpoint, with `log_start` as it will be once the log below `floor` is freed.
     #[must_use]
     pub fn parts(&self, floor: LogAddress) -> SegmentParts {
         SegmentParts {
@@ -138,7 +138,7 @@ impl Segment {
         }
     }
 
-    /// What it keeps.
+    /// Returns whether this is a full or a tail segment.
     #[must_use]
     pub fn kind(&self) -> SegmentKind {
         self.kind
@@ -153,8 +153,8 @@ impl Segment {
         }
     }
 
-    /// Every full segment of the group has what lies at or below `safe`, and nothing there can be voided: a tail keeps its
-    /// log only above that. Not above its own VDL either, from which an opening reads its chain.
+    /// Lets a tail segment discard its log up to `safe`, an LSN that every full segment of the group has reached and that no
+    /// truncation can void. Log above the tail's own VDL is retained, because opening the volume reads the chain from there.
     pub fn give_up(&mut self, safe: Lsn) {
         if self.kind == SegmentKind::Tail {
             let point = self.chain.last_record(safe.min(self.vdl).min(self.scl()));
@@ -162,13 +162,12 @@ impl Segment {
         }
     }
 
-    /// The chain.
     #[must_use]
     pub fn chain(&self) -> &Chain {
         &self.chain
     }
 
-    /// Puts a batch back that the list of a checkpoint names. One that is not covered was cut off since.
+    /// Restores a batch from a checkpoint's list. A batch outside the coverage has been truncated since, and is ignored.
     pub fn put_back(&mut self, batch: StoredBatch, fresh: Vec<Lsn>) {
         if self.chain.coverage().contains(batch.prev, batch.last) {
             self.chain.put_back(batch, fresh);
@@ -188,7 +187,7 @@ impl Segment {
         self.epochs
     }
 
-    /// What is admitted by: the recorded epochs, or higher ones that wait to become durable.
+    /// Returns the epochs that requests are checked against: the durable epochs, or higher ones that are not durable yet.
     #[must_use]
     pub fn door(&self) -> Epochs {
         self.door
@@ -206,21 +205,22 @@ impl Segment {
         self.pgmrpl
     }
 
-    /// Up to here records may go into page images: they are durable for the volume, complete here, and no reader needs an older
-    /// version.
+    /// Returns the LSN up to which records may be materialized into page images. Such records are durable for the volume and
+    /// complete on this segment, and no reader needs an older page version.
     #[must_use]
     pub fn materialize_cap(&self) -> Lsn {
         self.vdl.min(self.pgmrpl).min(self.scl())
     }
 
-    /// The log of no record above it was given up here for a page image, neither of one made here nor of a peer's.
+    /// Returns an upper bound on the LSNs of records whose log was discarded in favor of a page image, whether built locally or
+    /// copied from a peer.
     #[must_use]
     pub fn last_collected(&self) -> Lsn {
         let known = self.chain.last_record(self.vdl.min(self.pgmrpl));
         self.copying.map_or(known, |copying| known.max(copying.point))
     }
 
-    /// Where the segment stands, durably.
+    /// Returns the segment's durable state.
     #[must_use]
     pub fn state(&self) -> SegmentState {
         SegmentState {
@@ -244,8 +244,8 @@ impl Segment {
         if epoch < current { Err(SegmentError::Fenced { current }) } else { Ok(()) }
     }
 
-    /// Epochs to record when the sender holds the volume epoch and knows a newer membership. The door closes for the
-    /// older one at once.
+    /// Adopts a newer membership epoch from a sender with the current volume epoch, and returns the epochs to log. The older
+    /// membership is rejected from now on.
     pub fn take_over(&mut self, epochs: Epochs) -> Option<Epochs> {
         if epochs.volume != self.door.volume || epochs.membership <= self.door.membership {
             return None;
@@ -254,8 +254,8 @@ impl Segment {
         Some(self.door)
     }
 
-    /// Requests that come from the volume's current opener: the volume epoch must be the segment's own, the membership
-    /// epoch no older.
+    /// Checks that a request comes from the engine that last opened the volume: its volume epoch must equal the segment's, and its
+    /// membership epoch must not be older.
     pub fn check_current(&self, epochs: Epochs) -> Result<(), SegmentError> {
         self.check_not_fenced(epochs.volume)?;
         if epochs.volume > self.door.volume {
@@ -268,28 +268,28 @@ impl Segment {
         self.check_membership(epochs.membership)
     }
 
-    /// True when the current opening's truncation range is known here, or on its way into the log.
+    /// Whether the current volume epoch's truncation range is durable here or queued for the log.
     fn knows_range(&self) -> bool {
         let epoch = self.door.volume;
         let list = self.waiting.as_ref().unwrap_or(&self.truncations);
         list.ranges().iter().any(|range| range.epoch == epoch)
     }
 
-    /// True when live records can be told from void ones here: what two such copies with equal epochs and equal lists
-    /// count as live is the same.
+    /// Whether the segment can distinguish live records from void ones. Two such segments with equal epochs and truncation lists
+    /// agree on which records are live.
     #[must_use]
     pub fn is_cleared(&self) -> bool {
         self.is_cleared_for(self.door.volume)
     }
 
-    /// True when a batch of `epoch` can be told from void ones: a segment born under the current epoch holds nothing
-    /// older, so that epoch's own batches need no range.
+    /// Whether the segment can determine if a batch of `epoch` is void. A segment created in the current epoch holds nothing
+    /// older, so batches of that epoch need no truncation range.
     fn is_cleared_for(&self, epoch: VolumeEpoch) -> bool {
         self.knows_range() || (epoch == self.door.volume && epoch == self.created)
     }
 
-    /// Decides on a batch. `epochs` are the sender's; the batch may have been written under an older epoch, when a
-    /// later writer brings this copy up to date from another one.
+    /// Validates an append. `epochs` are the sender's. The batch itself may have an older epoch, if a later writer is catching
+    /// this segment up from another one.
     pub fn admit_append(&self, epochs: Epochs, header: &BatchHeader) -> Result<Admission, SegmentError> {
         self.check_current(epochs)?;
         let volume = self.door.volume;
@@ -308,7 +308,7 @@ impl Segment {
         Ok(if known { Admission::Known } else { Admission::Write })
     }
 
-    /// Decides on recording `epochs`; true when there is something to write. The door closes for older epochs at once.
+    /// Validates an open with `epochs`, and returns true if they must be logged. Older epochs are rejected from now on.
     pub fn admit_open(&mut self, epochs: Epochs) -> Result<bool, SegmentError> {
         self.check_not_fenced(epochs.volume)?;
         if epochs.membership < self.door.membership {
@@ -319,7 +319,7 @@ impl Segment {
         Ok(self.epochs != epochs)
     }
 
-    /// Decides on a truncation list, which takes the place of the one here; true when there is something to write.
+    /// Validates a truncation list that replaces the current one. Returns true if it must be logged.
     pub fn admit_truncate(
         &mut self,
         epochs: Epochs,
@@ -333,7 +333,7 @@ impl Segment {
         if let Some(range) = ranges.iter().find(|r| r.epoch > epochs.volume || r.from > r.to) {
             return Err(bad(format!("impossible truncation range {range:?}")));
         }
-        // An opening decides its range once.
+        // An epoch's range never changes, so reject a conflicting one.
         let mut known = self.truncations.clone();
         ranges
             .iter()
@@ -348,15 +348,15 @@ impl Segment {
         Ok(true)
     }
 
-    /// Decides on a page read.
+    /// Checks that this segment can serve a page read.
     pub fn admit_read(&self, epochs: Epochs, read_point: Lsn, required: Lsn) -> Result<(), SegmentError> {
         self.check_not_fenced(epochs.volume)?;
         self.check_membership(epochs.membership)?;
         self.check_has_pages()?;
         let scl = self.scl();
-        // A newer opener is not known here yet, so neither is what it truncated: another copy must answer.
+        // This segment has not seen the newer open, so it does not know what was truncated. Another segment must answer.
         let unknown = epochs.volume > self.epochs.volume || !self.is_cleared();
-        // In the middle of a copy some pages are newer than the SCL tells.
+        // During a page copy, some pages are newer than the SCL.
         if unknown || self.copying.is_some() || scl < required {
             return Err(SegmentError::NotComplete { scl });
         }
@@ -367,7 +367,7 @@ impl Segment {
         Ok(())
     }
 
-    /// Decides on a request for log or links above `after`.
+    /// Checks that this segment can serve log or chain links above `after`.
     pub fn admit_log_read(&self, epochs: Epochs, after: Lsn) -> Result<(), SegmentError> {
         self.check_current(epochs)?;
         let start = self.chain.log_start();
@@ -377,13 +377,14 @@ impl Segment {
         Ok(())
     }
 
-    /// The copy of pages that is under way.
+    /// Returns the page copy in progress, if any.
     #[must_use]
     pub fn copying(&self) -> Option<Copying> {
         self.copying
     }
 
-    /// Decides on a request for page images with every record at or below `at`; names a point when `at` is zero.
+    /// Checks that this segment can serve page images with every record up to `at`. Returns the copy point, which it chooses if
+    /// `at` is zero.
     pub fn admit_copy(&self, epochs: Epochs, at: Lsn) -> Result<Lsn, SegmentError> {
         self.check_current(epochs)?;
         self.check_has_pages()?;
@@ -395,8 +396,8 @@ impl Segment {
         Ok(point)
     }
 
-    /// Takes what a peer knows for sure of the volume: its VDL and PGMRPL come from a writer. To be called before page
-    /// images of that peer are put in place, none of which is newer than its PGMRPL.
+    /// Raises the VDL and PGMRPL to values that originate from a writer, possibly through a peer. Call this before installing that
+    /// peer's page images, none of which is newer than its PGMRPL.
     pub fn learn(&mut self, vdl: Lsn, pgmrpl: Lsn) {
         self.pgmrpl = self.pgmrpl.max(pgmrpl);
         if vdl > self.vdl {
@@ -405,14 +406,14 @@ impl Segment {
         }
     }
 
-    /// True when the VDL and PGMRPL that the writer of `epoch` reports may be taken before any batch of it is durable here:
-    /// what is void under it is known, so nothing that it calls durable can still be cut off.
+    /// Whether the VDL and PGMRPL reported by the writer of `epoch` may be accepted before any of its batches is durable here. The
+    /// segment must know what that epoch voids, so that nothing declared durable can still be truncated.
     fn may_advance(&self, epoch: VolumeEpoch) -> bool {
         let current = epoch == self.door.volume && epoch == self.epochs.volume;
         current && self.waiting.is_none() && self.is_cleared()
     }
 
-    /// Takes the VDL and PGMRPL that the writer reports. True when pages may be made up to a later point than before.
+    /// Accepts the VDL and PGMRPL that the writer reports. Returns true if more records can now be materialized.
     pub fn advance(&mut self, epochs: Epochs, vdl: Lsn, pgmrpl: Lsn) -> Result<bool, SegmentError> {
         self.check_current(epochs)?;
         if !self.may_advance(epochs.volume) {
@@ -423,17 +424,17 @@ impl Segment {
         Ok(self.materialize_cap() > before)
     }
 
-    /// Takes VDL and PGMRPL from a batch that was admitted and is held back.
+    /// Accepts the VDL and PGMRPL from the header of a batch that is delayed by back-pressure.
     pub fn learn_points(&mut self, header: &BatchHeader) {
         if self.may_advance(header.epoch) {
             self.learn(header.vdl, header.pgmrpl);
         }
     }
 
-    /// True when the batch continues the complete chain, and the point up to which pages may be made can never move without it: it
-    /// lies right behind that point, or, where `vdl_stands_still`, only the VDL keeps that point back. A mini-transaction may
-    /// span many batches, and the VDL waits for its last one. True as well when a peer has brought the same log meanwhile: the
-    /// writer may wait for just this answer, and it takes no room.
+    /// Whether a delayed batch must be admitted despite back-pressure, because it extends the gap-free chain and the
+    /// materialization limit cannot advance without it. Either it directly follows that limit, or `vdl_stands_still` is set and
+    /// only the VDL holds the limit back: a mini-transaction may span many batches, and the VDL waits for the last one. Also true
+    /// if a peer has delivered the same log meanwhile, since the writer may be waiting for this reply and the batch needs no room.
     #[must_use]
     pub fn is_required(&self, header: &BatchHeader, vdl_stands_still: bool) -> bool {
         if self.chain.coverage().contains(header.prev_pg, header.last) {
@@ -443,15 +444,15 @@ impl Segment {
         goes_on && (header.prev_pg <= self.materialize_cap() || (vdl_stands_still && self.pgmrpl >= self.vdl))
     }
 
-    /// True for log of an earlier writer that no page may be made of yet. An opening is under way, or was until just now. It needs
-    /// this log at a quorum before there is a writer to report it durable.
+    /// Whether the batch is log of an earlier writer that cannot be materialized yet. An open of the volume that is in progress,
+    /// or has just finished, needs this log on a quorum before any writer can report it durable.
     #[must_use]
     pub fn is_needed_by_opening(&self, header: &BatchHeader) -> bool {
         let earlier = header.epoch < self.door.volume;
         earlier && header.prev_pg <= self.scl() && self.materialize_cap() < header.last
     }
 
-    /// Applies the durable progress of a copy of pages.
+    /// Applies the durable progress of a page copy.
     pub fn apply_copied(&mut self, copied: &Copied) {
         self.learn(copied.vdl, copied.pgmrpl);
         match copied.next {
@@ -461,20 +462,20 @@ impl Segment {
         self.end_copy_when_complete();
     }
 
-    /// Where the chain is whole to the copy's point, the rest of the copy is not needed.
+    /// Ends the page copy early if the log is gap-free up to the copy point.
     fn end_copy_when_complete(&mut self) {
         let scl = self.scl();
         self.copying = self.copying.filter(|copying| copying.point > scl);
     }
 
-    /// Forgets what was admitted and could not be written: only what is durable counts. Epochs stay up, which does no harm: no
-    /// sender was told of them.
+    /// Discards an admitted truncation list that could not be written. Raised epochs are kept, which is harmless because they were
+    /// never acknowledged.
     pub fn forget_waiting(&mut self) {
         self.waiting = None;
     }
 
-    /// Applies a durable batch: its live records, which are its first ones, and whether this copy of the batch is the one that
-    /// counts.
+    /// Applies a durable batch. Returns its live records, which form a prefix, and whether the chain now refers to this copy of
+    /// the batch.
     pub fn apply_batch<'a>(&mut self, batch: &'a Batch, at: LogAddress) -> (&'a [RecordAt], bool) {
         let header = batch.header();
         self.written.add(at, header);
@@ -507,8 +508,8 @@ impl Segment {
         self.door.membership = self.door.membership.max(epochs.membership);
     }
 
-    /// Applies a durable truncation list and says which batches it cut. One that contradicts what is known changes
-    /// nothing.
+    /// Applies a durable truncation list and returns the batches that it truncated. A list that contradicts the segment's state
+    /// fails without truncating anything.
     pub fn apply_truncations(&mut self, ranges: &[TruncationRange]) -> Result<Vec<Cut>, SegmentError> {
         let bad = |what: String| SegmentError::BadRequest { what };
         let list = Truncations::from_list(ranges).map_err(|e| bad(e.to_string()))?;
@@ -523,13 +524,13 @@ impl Segment {
         Ok(cuts)
     }
 
-    /// The log below `floor` is being freed.
+    /// Forgets the log below `floor`, which is being freed.
     pub fn forget_below(&mut self, floor: LogAddress) {
         self.chain.forget_below(floor);
         self.written.forget_below(floor);
     }
 
-    /// Panics when a rule of the module is broken.
+    /// Panics if an invariant of this module is violated.
     pub fn check_invariants(&self) {
         self.chain.check_invariants();
         assert!(self.door.volume >= self.epochs.volume);

@@ -1,4 +1,4 @@
-//! All segments of one node: requests in, actions out.
+//! The state machine for all segments of one node: it takes requests and returns actions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -14,17 +14,16 @@ use super::{
     Segment, SegmentParts, StoredBatch,
 };
 
-/// Where a reply goes: a connection of the shell and the request's id on it.
+/// The address for a reply: a connection and the request's ID on that connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ticket {
-    /// The shell's number for the connection.
+    /// The server's number for the connection.
     pub connection: u64,
-    /// The request's id.
     pub request: u64,
 }
 
 impl Ticket {
-    /// The engine's statement that asks, if one does and tells.
+    /// Returns the ID of the SQL statement that caused the request, if the engine supplied one.
     #[must_use]
     pub fn statement(self) -> Option<StatementId> {
         StatementId::of_request(self.request)
@@ -34,123 +33,119 @@ impl Ticket {
 /// The reply to send once everything admitted so far is durable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
-    /// `Appended` with the SCL at that time.
+    /// Reply with `Appended` and the SCL at the time of the reply.
     Appended(SegmentId),
-    /// `State` at that time.
+    /// Reply with the segment's `State` at the time of the reply.
     State(SegmentId),
-    /// `ObsoleteRanges` at that time.
+    /// Reply with the segment's `ObsoleteRanges` at the time of the reply.
     ObsoleteRanges(SegmentId),
 }
 
-/// What part of the log is asked for.
+/// What a log read returns, and its size limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Wanted {
-    /// Record links, at most so many.
+    /// At most this many record links.
     Links(u32),
-    /// Whole batches, until so many bytes are reached.
+    /// Whole batches, until this many bytes are reached.
     Batches(u32),
 }
 
 /// The batches that answer a `ReadChain` or `ReadLog`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogPlan {
-    /// Records above this LSN.
+    /// The exclusive lower bound of the records to return.
     pub after: Lsn,
-    /// At or below this LSN, which is at most the SCL.
+    /// The inclusive upper bound, which is at most the SCL.
     pub up_to: Lsn,
     /// Segment complete LSN.
     pub scl: Lsn,
-    /// Links or batches.
+    /// Whether to return links or batches, and how many.
     pub wanted: Wanted,
-    /// Where they are, in chain order; perhaps not all, but enough to make progress.
+    /// The batches to read, in chain order. They may cover only a prefix of the range, but enough to make progress.
     pub batches: Vec<StoredBatch>,
 }
 
-/// What the shell has to do.
+/// Work that the state machine hands to the node's I/O layer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Action {
-    /// Put the entry into the log, behind everything before it; once all that is durable, apply it and answer.
-    /// Without an entry the answer only waits its turn.
+    /// Append the entry to the log after all earlier ones. Once they are all durable, apply it and reply. Without an entry, the
+    /// reply only waits for the earlier entries.
     Write(Option<Entry>, Option<(Ticket, Answer)>),
-    /// Answer at once.
+    /// Reply immediately.
     Reply(Ticket, Reply),
-    /// Make a page and answer with it.
+    /// Build a page and reply with it.
     ReadPage(Ticket, PageWanted, PagePlan),
-    /// Make pages and answer with all of them.
+    /// Build several pages and reply with all of them.
     ReadPages(Ticket, PagesWanted),
     /// Read the log and answer from it.
     ReadLog(Ticket, LogPlan),
-    /// Pages may be made of more of the log than before.
+    /// More records can now be materialized into pages.
     Ready,
-    /// Plan page images with [`Store::plan_copy`], make them and answer with them.
+    /// Plan page images with [`Store::plan_copy`], build them and reply with them.
     CopyPages(Ticket, CopyWanted),
 }
 
-/// What page is asked for.
+/// The parameters of a single page read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PageWanted {
-    /// Of which segment.
     pub segment: SegmentId,
-    /// Which page.
     pub page: PageId,
-    /// As of which LSN.
+    /// The LSN as of which the page is read.
     pub read_point: Lsn,
 }
 
-/// What pages are asked for together.
+/// An admitted read of several pages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PagesWanted {
-    /// Of which segment.
     pub segment: SegmentId,
-    /// How each of them is made.
+    /// The plan for building each page.
     pub plans: Vec<PagePlan>,
-    /// Excerpts are wanted of them, not images.
+    /// If set, the reply contains only the selected rows and columns of each page instead of its image.
     pub selection: Option<Arc<Selection>>,
 }
 
-/// A segment and its pages.
+/// A segment's state together with its page index.
 #[derive(Debug, Clone)]
 pub struct SegmentSlot {
-    /// Epochs and chain.
+    /// The segment's epochs and log chain.
     pub segment: Segment,
-    /// Pages.
     pub pages: PageIndex,
-    /// Where in the log it was created. A batch that lies in front of it was an earlier copy's, since dropped.
+    /// The log address of the segment's creation. A batch before it belongs to an earlier, dropped incarnation of the segment.
     pub born: LogAddress,
 }
 
-/// See the module.
+/// The in-memory state of all segments of a node.
 #[derive(Debug, Clone, Default)]
 pub struct Store {
     segments: BTreeMap<SegmentId, SegmentSlot>,
     totals: Totals,
-    /// How often log that was there was cut off.
+    /// The number of truncation lists and segment drops applied so far.
     cuts: u64,
-    /// Segments whose drop waits to become durable: nothing is taken for them any more.
+    /// Segments whose drop is not durable yet. They admit no more requests.
     leaving: BTreeSet<SegmentId>,
-    /// Maps of segments that were dropped, until their slots are freed.
+    /// The page indexes of dropped segments, kept until their slots are freed.
     dropped: Vec<PageIndex>,
-    /// The segment whose map gives up a block next.
+    /// The round-robin position for evicting page map blocks.
     evict_from: Option<SegmentId>,
 }
 
-/// Most batches that one `ReadChain` or `ReadLog` looks into.
+/// The maximum number of batches that one `ReadChain` or `ReadLog` reads.
 const PLAN_BATCHES_MAX: usize = 512;
-/// Most links in one reply.
+/// The maximum number of links in one reply.
 const LINKS_MAX: u32 = 256 * 1024;
-/// Most bytes of batches in one `Log` reply beyond the batch that reaches the asker's limit.
+/// The cap on the size limit of a `Log` reply. The batch that reaches the limit is still sent whole.
 const LOG_BYTES_MAX: u32 = 2 * 1024 * 1024;
 
 impl Store {
-    /// Adds a segment that a checkpoint describes.
+    /// Restores a segment from a checkpoint.
     pub fn restore(&mut self, id: SegmentId, parts: SegmentParts, pages: PageIndex, born: LogAddress) {
         let segment = Segment::restore(id, parts);
         self.totals.will_change(id, &self.segments);
         self.segments.insert(id, SegmentSlot { segment, pages, born });
     }
 
-    /// Begins to drop a copy that is no longer needed: nothing is admitted for the segment any more, and the entry, once durable,
-    /// removes it. `None` when it is gone or going.
+    /// Starts dropping a segment, which admits no more requests. Returns the log entry that removes it once durable, or `None` if
+    /// the segment does not exist or is already being dropped.
     pub fn drop_segment(&mut self, id: SegmentId) -> Option<Entry> {
         (self.segments.contains_key(&id) && self.leaving.insert(id)).then_some(Entry::Dropped(id))
     }
@@ -160,20 +155,20 @@ impl Store {
         std::mem::take(&mut self.dropped)
     }
 
-    /// True when log at `at` is of the copy that is here now, and not of an earlier one that was dropped.
+    /// Whether the log at `at` belongs to the segment's current incarnation rather than to an earlier, dropped one.
     #[must_use]
     pub fn is_of_now(&self, id: SegmentId, at: LogAddress) -> bool {
         self.birth(id).is_some_and(|born| born < at)
     }
 
-    /// Where in the log the copy that is here now begins, which no other one of this segment shares. `None` when there is none,
-    /// or it is going.
+    /// Returns the log address of the segment's creation, which uniquely identifies its current incarnation. Returns `None` if the
+    /// segment does not exist or is being dropped.
     #[must_use]
     pub fn birth(&self, id: SegmentId) -> Option<LogAddress> {
         self.segments.get(&id).filter(|_| !self.leaving.contains(&id)).map(|slot| slot.born)
     }
 
-    /// Which images answer a request for them as of now. The inner error names the block of the page map to load first.
+    /// Plans the reply to a `CopyPages` request from the current state. The inner error is the page map block to load first.
     pub fn plan_copy(&self, wanted: CopyWanted) -> Result<Result<CopyPlan, MapBlock>, SegmentError> {
         let unknown = SegmentError::UnknownSegment { segment: wanted.segment };
         let slot = self.segments.get(&wanted.segment).ok_or(unknown)?;
@@ -181,7 +176,8 @@ impl Store {
         Ok(CopyPlan::new(slot, point, wanted.from, wanted.max_bytes))
     }
 
-    /// How the page is made now, for who was admitted before: `None` when what it would be made from is newer by now.
+    /// Plans an already admitted page read again from the current state. Returns `None` if the stored images may now be newer than
+    /// the read point.
     #[must_use]
     pub fn plan_again(&self, wanted: PageWanted) -> Option<PagePlan> {
         let slot = self.segments.get(&wanted.segment)?;
@@ -189,13 +185,11 @@ impl Store {
         may.then(|| slot.pages.plan(wanted.page, wanted.read_point))
     }
 
-    /// The segments.
     #[must_use]
     pub fn segments(&self) -> &BTreeMap<SegmentId, SegmentSlot> {
         &self.segments
     }
 
-    /// One segment.
     pub fn segment_mut(&mut self, id: SegmentId) -> Option<&mut SegmentSlot> {
         self.totals.will_change(id, &self.segments);
         self.segments.get_mut(&id)
@@ -214,7 +208,7 @@ impl Store {
         }
     }
 
-    /// A newer membership goes into the log in front of what it came with.
+    /// Logs a newer membership epoch ahead of the request that carried it.
     fn take_over(&mut self, request: &Request, out: &mut Vec<Action>) {
         let (id, epochs) = match request {
             Request::Append(append) => (append.segment, append.epochs),
@@ -298,7 +292,7 @@ impl Store {
                 out.push(Action::Write(None, Some((ticket, Answer::ObsoleteRanges(segment)))));
                 Ok(())
             }
-            // Who keeps the history has heard it: see `Node::on_request`.
+            // The archiver has already been notified: see `Node::on_request`.
             Request::Archive { segment } => {
                 let state = self.slot(segment)?.segment.state();
                 out.push(Action::Reply(ticket, Reply::State(state)));
@@ -343,7 +337,7 @@ impl Store {
         (epochs, kind): (Epochs, SegmentKind),
         out: &mut Vec<Action>,
     ) -> Result<(), SegmentError> {
-        // One that is there already is opened, so that it has the sender's epochs as a new one would.
+        // If the segment already exists, open it, so that it has the sender's epochs just as a new one would.
         let entry = match self.slot(id).ok() {
             Some(slot) if slot.segment.kind() != kind => {
                 let what = format!("the segment is there already and is a {} one", slot.segment.kind());
@@ -387,8 +381,8 @@ impl Store {
         Ok(())
     }
 
-    /// Applies an entry that the log holds durably; `at` is where its bytes start (of a batch: the batch itself).
-    /// Entries come in the order of the log. `on_chain` is called with how many records are pending on each page touched.
+    /// Applies a durable log entry. Entries must be applied in log order. `at` is the entry's address, or for a batch the address
+    /// of the batch itself. `on_chain` is called with the number of pending records of each affected page.
     pub fn on_durable(
         &mut self,
         entry: &Entry,
@@ -415,7 +409,7 @@ impl Store {
             Entry::Batch(batch) => {
                 let (live, counts) = slot.segment.apply_batch(batch, at);
                 if !slot.segment.kind().is_full() {
-                    // A tail makes no pages, so nothing waits for any.
+                    // A tail segment builds no pages, so it has no pending records.
                     return Ok(());
                 }
                 let batch_len = batch.bytes().len() as u32;
@@ -438,7 +432,7 @@ impl Store {
         Ok(())
     }
 
-    /// The answer to give now that everything before it is durable.
+    /// Builds a deferred reply, once all earlier entries are durable.
     #[must_use]
     pub fn answer(&self, answer: Answer) -> Reply {
         let (Answer::Appended(segment) | Answer::State(segment) | Answer::ObsoleteRanges(segment)) = answer;
@@ -452,27 +446,27 @@ impl Store {
         }
     }
 
-    /// What waits to be written was dropped (the device is full).
+    /// Discards admitted changes that could not be written because the disk is full.
     pub fn forget_waiting(&mut self) {
         self.leaving.clear();
         self.segments.values_mut().for_each(|slot| slot.segment.forget_waiting());
     }
 
-    /// Changes with every truncation list and every drop: a list of batches and records made before one is of no use behind it.
+    /// Returns a counter that changes with every truncation list and segment drop. A checkpoint's list of batches and records is
+    /// invalid once it has changed.
     #[must_use]
     pub fn cuts(&self) -> u64 {
         self.cuts
     }
 
-    /// Blocks of the page maps in memory, and how many of them differ from the device.
+    /// Returns the number of cached page map blocks, and how many of them are dirty.
     #[must_use]
     pub fn map_blocks(&self) -> (usize, usize) {
         let counts = self.totals.get(&self.segments);
         (counts.cached_blocks, counts.dirty_blocks)
     }
 
-    /// Gives up blocks of the page maps until at most `max` are in memory, or only such that must be written first. The
-    /// segments take turns.
+    /// Evicts page map blocks, round-robin across segments, until at most `max` are cached or only dirty ones remain.
     pub fn give_up_blocks(&mut self, max: usize) {
         let (mut cached, _) = self.map_blocks();
         let mut fruitless = 0;
@@ -493,13 +487,13 @@ impl Store {
         }
     }
 
-    /// Batches in the log and records in no image, all segments together: what memory holds an entry each of.
+    /// Returns the number of batches that all segments together track in memory.
     #[must_use]
     pub fn batches(&self) -> usize {
         self.totals.get(&self.segments).batches
     }
 
-    /// Those of them that lie in log files below `file`.
+    /// Returns the number of tracked batches in log files below `file`.
     #[must_use]
     pub fn batches_below(&self, file: u32) -> usize {
         let batches = self.segments.values().flat_map(|slot| slot.segment.chain().batches());
@@ -512,46 +506,46 @@ impl Store {
         self.totals.get(&self.segments).pending_records
     }
 
-    /// The first log file from `from` on that some pending record needs.
+    /// Returns the first log file, at or after `from`, that holds a pending record.
     #[must_use]
     pub fn first_file_pending(&self, from: u32) -> Option<u32> {
         self.segments.values().filter_map(|slot| slot.pages.first_file_needed(from)).min()
     }
 
-    /// The first log file that must be kept: for a record that is in no page, or for a tail.
+    /// Returns the first log file that must be retained, for a pending record or for a tail segment.
     #[must_use]
     pub fn oldest_file_needed(&self) -> Option<u32> {
         let of_tails = self.segments.values().filter_map(SegmentSlot::oldest_file_of_tail);
         of_tails.chain(self.first_file_pending(0)).min()
     }
 
-    /// Bytes of log that tails keep, until they know that every full segment of their groups has it.
+    /// Returns the bytes of log that tail segments retain until they know that every full segment of their group has it.
     #[must_use]
     pub fn tail_bytes(&self) -> u64 {
         let tails = self.segments.values().filter(|slot| !slot.segment.kind().is_full());
         tails.flat_map(|slot| slot.segment.chain().batches()).map(|batch| u64::from(batch.len)).sum()
     }
 
-    /// The first log file in which some segment has a batch, needed or kept for peers.
+    /// Returns the first log file that holds a batch of any segment, whether it is still needed or only retained for peers.
     #[must_use]
     pub fn oldest_file_held(&self) -> Option<u32> {
         let batches = |slot: &SegmentSlot| slot.segment.chain().batches().map(|batch| batch.at.file()).min();
         self.segments.values().filter_map(batches).min()
     }
 
-    /// The log file up to which log is to be freed, because it keeps a long list of truncation ranges from being forgotten.
+    /// Returns the log file up to which log should be freed so that an overlong truncation list can shrink.
     #[must_use]
     pub fn last_file_of_many_ranges(&self) -> Option<u32> {
         self.segments.values().filter_map(|slot| slot.segment.last_file_of_many_ranges()).max()
     }
 
-    /// The log below `floor` is being freed.
+    /// Forgets the log below `floor`, which is being freed.
     pub fn forget_below(&mut self, floor: LogAddress) {
         self.segments.values_mut().for_each(|slot| slot.segment.forget_below(floor));
         self.totals = Totals::of(&self.segments);
     }
 
-    /// Panics when a rule is broken.
+    /// Panics if an invariant is violated.
     pub fn check_invariants(&self) {
         assert_eq!(self.totals.get(&self.segments), Totals::of(&self.segments).get(&self.segments));
         for (id, slot) in &self.segments {
@@ -563,7 +557,7 @@ impl Store {
 }
 
 impl SegmentSlot {
-    /// The first log file in which a tail has anything: all of it is needed.
+    /// For a tail segment, returns the first log file that holds one of its batches. A tail needs all of its batches.
     fn oldest_file_of_tail(&self) -> Option<u32> {
         match self.segment.kind() {
             SegmentKind::Full => None,

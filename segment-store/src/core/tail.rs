@@ -1,11 +1,11 @@
-//! When a tail segment may give up log, and where it may begin when no peer's log reaches back to it: at or below a point
-//! that *every* full segment of its group is complete to and that nothing can void (decision 23).
+//! Decides how much log a tail segment may discard, and where it may restart when no peer has the log that it needs. Both must be
+//! at or below an LSN up to which *every* full segment of the group is complete and that no truncation can void (decision 23).
 //!
-//! What must hold:
-//! - what a full segment said counts only if it was said under the tail's own epochs and truncation list, and as far as the
-//!   VDL: then both mean the same records, and the full segment has them for ever;
-//! - it counts only as long as the membership epoch stays: under another one the node may hold another copy. Under the same
-//!   one it stays true, whatever openings come.
+//! Invariants:
+//! - A full segment's report counts only if it was made under the tail's own epochs and truncation list, and only up to the VDL.
+//!   Both segments then mean the same records, and the full segment has them permanently.
+//! - A report is valid only while the membership epoch is unchanged, because in another membership the node may hold a different
+//!   copy. Within one membership it stays valid across volume opens.
 
 use std::collections::BTreeMap;
 
@@ -14,16 +14,16 @@ use sextant_redo::{Lsn, MembershipEpoch, NodeId};
 
 use super::gossip::Standing;
 
-/// What a peer has for sure.
+/// The log that a peer is known to have.
 #[derive(Debug, Clone, Copy, Default)]
 struct Has {
-    /// Everything at or below.
+    /// The peer has every record at or below this LSN.
     safe: Lsn,
-    /// In log above this LSN.
+    /// The peer's hot log starts after this LSN.
     log_start: Lsn,
 }
 
-/// What the peers of a tail reported. See the module.
+/// The progress that the peers of a tail segment have reported in the current membership.
 #[derive(Debug, Clone, Default)]
 pub struct PeerReports {
     membership: MembershipEpoch,
@@ -54,7 +54,7 @@ impl PeerReports {
         self.vdl
     }
 
-    /// Every one of the `full` members of that membership has everything at or below this.
+    /// Returns the LSN up to which all `full` members of `membership` are known to be complete.
     #[must_use]
     pub fn safe(&self, membership: MembershipEpoch, full: &[NodeId]) -> Lsn {
         if membership != self.membership {
@@ -64,8 +64,8 @@ impl PeerReports {
         full.iter().map(safe).min().unwrap_or(Lsn::ZERO)
     }
 
-    /// Where a tail may begin that is complete to `reach` and finds no log from there on: as far on as may be, and where the
-    /// log of a full member goes on.
+    /// Returns the LSN at which a tail may restart when it is complete up to `reach` and no peer has the log that follows: the
+    /// highest safe LSN at which a full member's log starts.
     #[must_use]
     pub fn beginning(&self, membership: MembershipEpoch, full: &[NodeId], reach: Lsn) -> Option<Lsn> {
         let safe = self.safe(membership, full);
@@ -143,7 +143,7 @@ mod tests {
         assert_eq!(heard.safe(M, &FULL), Lsn::ZERO);
     }
 
-    /// A node that left and came back holds a new copy, and what it said before is about the old one.
+    /// A node that left and rejoined holds a new copy, so its earlier reports no longer apply.
     #[test]
     fn another_membership_begins_with_nothing_heard() {
         let mut heard = heard(&FULL.map(|node| (node.0, state(90, 90, 0))));

@@ -1,5 +1,5 @@
-//! The segment against a naive model: whatever the order in which batches, duplicates and truncations arrive, chain and
-//! records are what the log's rules say.
+//! Tests the segment against a naive model. In whatever order batches, duplicates and truncations arrive, the chain and the
+//! pending records must match the model.
 
 use proptest::prelude::*;
 use sextant_redo::wire::{Epochs, Reply, Request, SegmentError, SegmentState};
@@ -8,7 +8,7 @@ use sextant_redo::{Batch, Lsn, MembershipEpoch, PageId, SegmentKind, TruncationR
 use super::*;
 use crate::testing::{NOBODY, SEGMENT, Writer, append, create, epochs};
 
-/// A store whose log is durable at once.
+/// A store whose log writes are durable immediately.
 #[derive(Default)]
 struct Bench {
     store: Store,
@@ -162,7 +162,7 @@ fn the_door_closes_before_the_epoch_is_durable() {
     actions.clear();
     store.on_request(NOBODY, append(3, Writer::new(3).batch(&[(1, 1)])), &mut actions);
     assert!(matches!(actions[..], [Action::Reply(_, Reply::Error(SegmentError::Fenced { .. }))]));
-    // Asked again before it is durable, it is written again: nobody may be told of what a crash would forget.
+    // A repeat of the request before it is durable is logged again, because nothing that a crash would lose may be acknowledged.
     actions.clear();
     store.on_request(NOBODY, open(4), &mut actions);
     assert!(matches!(actions[..], [Action::Write(Some(_), Some(_))]));
@@ -227,7 +227,7 @@ fn void_batches_that_arrive_late_change_nothing() {
     bench.send(open(2));
     bench.send(truncate(2, vec![range]));
     let before = bench.scl();
-    // Brought by the new writer from another copy, which did not know better.
+    // The new writer forwards the batch from another segment, which did not know that it was void.
     assert!(matches!(bench.send(append(2, late)), Reply::Appended { scl, .. } if scl == before));
     assert_eq!((bench.scl(), bench.records(9).len()), (before, 1));
 }
@@ -240,12 +240,12 @@ fn a_list_replaces_the_one_before_and_forgotten_ranges_void_nothing() {
     let low = writer.last;
     let second = writer.batch(&[(1, 2)]);
     bench.send(append(1, second.clone()));
-    // An opening that saw less, and died: its range voids the second record here.
+    // An open that saw less log and then failed. Its range voids the second record here.
     bench.send(open(2));
     let stale = TruncationRange { epoch: VolumeEpoch(2), from: low, to: Lsn(9000) };
     bench.send(truncate(2, vec![stale]));
     assert_eq!(bench.scl(), low);
-    // The next one saw the second record at a quorum and kept it.
+    // The next open found the second record on a quorum and kept it.
     let kept = writer.last;
     let range = writer.reopen(3, kept, 1000);
     bench.send(open(3));
@@ -266,7 +266,7 @@ fn a_range_is_obsolete_once_the_log_holds_nothing_that_it_voids() {
     bench.send(append(1, writer.batch(&[(1, 1)])));
     let batch = writer.batch(&[(2, 2), (3, 3)]);
     bench.send(append(1, batch.clone()));
-    // Its first record stays.
+    // The batch's first record survives the truncation.
     let first = Batch::decode(&batch).expect("valid").header().first;
     let mut ranges = vec![writer.reopen(2, first, 1000)];
     let open_with = |bench: &mut Bench, epoch, ranges: &[TruncationRange]| {
@@ -283,7 +283,7 @@ fn a_range_is_obsolete_once_the_log_holds_nothing_that_it_voids() {
     open_with(&mut bench, 2, &ranges);
     assert_eq!(obsolete(&mut bench, 2), [0u64; 0]);
     bench.send(append(2, writer.batch(&[(1, 4)])));
-    // The second writer came to rest before it ended.
+    // The second writer was idle when it ended, so its successor's range voids nothing.
     ranges.push(writer.reopen(3, writer.last, 1000));
     open_with(&mut bench, 3, &ranges);
     assert_eq!(obsolete(&mut bench, 3), [3]);
@@ -333,7 +333,7 @@ fn gossip_and_copies_of_another_epoch_are_refused() {
     let stale = SegmentError::StaleMembership { current: MembershipEpoch(2) };
     assert_eq!(error(bench.send(gossip(member(1)))), stale);
     assert_eq!(error(bench.send(copy(member(1)))), stale);
-    // Not truncated under this epoch yet: nobody knows which of its log is void.
+    // This epoch's truncation has not arrived yet, so the segment cannot know which records are void.
     assert!(matches!(error(bench.send(copy(member(2)))), SegmentError::NotComplete { .. }));
 }
 

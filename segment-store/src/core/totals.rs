@@ -1,4 +1,5 @@
-//! Sums over all segments of a node, kept up to date so that an append does not pay for the number of segments.
+//! Totals over all segments of a node, maintained incrementally so that the cost of an append does not grow with the number of
+//! segments.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,7 @@ use super::SegmentSlot;
 
 type Slots = BTreeMap<SegmentId, SegmentSlot>;
 
-/// What memory holds.
+/// Counts of the records, batches and page map blocks tracked in memory.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Counts {
     pub(super) pending_records: usize,
@@ -37,7 +38,7 @@ impl Counts {
     }
 }
 
-/// The sums. One segment at a time may change without notice: it is left out of `others` and counted whenever somebody asks.
+/// Running totals over all segments. One segment at a time may change freely: it is excluded from `others` and added on each read.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Totals {
     others: Counts,
@@ -51,7 +52,7 @@ impl Totals {
         Totals { others: slots.values().fold(Counts::default(), add), changing: None }
     }
 
-    /// To be called before a segment is changed, added or removed.
+    /// Must be called before a segment is changed, added or removed.
     pub(super) fn will_change(&mut self, id: SegmentId, slots: &Slots) {
         if self.changing != Some(id) {
             let its = slots.get(&id).map(Counts::of).unwrap_or_default();

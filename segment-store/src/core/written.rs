@@ -1,10 +1,10 @@
-//! How far each epoch's writer has written in the log of a segment, void records included. It says which truncation ranges still
-//! void something here, so that the others may be forgotten: a start reads log again, and without its range a void record would
-//! look like a live one.
+//! Tracks the highest LSN that each epoch's writer has in a segment's log files, including void records. This shows which
+//! truncation ranges still void something here, so that the others can be forgotten. Startup replays the log, and without its
+//! range a void record would look live.
 //!
-//! What must hold: a range counts as obsolete only when no log file that is kept holds a record that it voids, be it in a batch
-//! that was cut in two and moved on to newer log. Log in front of the place from which the last start read it is unknown, so as
-//! long as any of that is kept every range is needed.
+//! Invariant: a range is obsolete only if no retained log file holds a record that it voids, even within a partly truncated batch
+//! that was relocated to a newer file. The log before the start of the last replay is unknown, so every range is needed while any
+//! of that log is retained.
 
 use std::collections::BTreeMap;
 
@@ -12,28 +12,28 @@ use sextant_redo::{BatchHeader, Lsn, TruncationRange, VolumeEpoch};
 
 use super::LogAddress;
 
-/// See the module.
+/// The highest LSN that each epoch has written to each retained log file.
 #[derive(Debug, Clone, Default)]
 pub struct WrittenLog {
     /// Highest LSN by log file and epoch.
     highest: BTreeMap<(u32, VolumeEpoch), Lsn>,
-    /// Log in front of it was not read. Zero once none of that is kept.
+    /// The log before this address was not replayed at startup. Zero once all of that log has been freed.
     unread: LogAddress,
 }
 
 impl WrittenLog {
-    /// Nothing is known of the log in front of `from`, of which some is kept.
+    /// Records that some log before `from` is retained but was not replayed.
     pub fn begin_at(&mut self, from: LogAddress) {
         self.unread = from;
     }
 
-    /// A batch lies in the log.
+    /// Records a batch that is in the log at `at`.
     pub fn add(&mut self, at: LogAddress, header: &BatchHeader) {
         let highest = self.highest.entry((at.file(), header.epoch)).or_default();
         *highest = header.last.max(*highest);
     }
 
-    /// The log below `floor`, the beginning of a file, is freed.
+    /// Forgets the freed log below `floor`, which is the start of a file.
     pub fn forget_below(&mut self, floor: LogAddress) {
         if self.unread <= floor {
             self.unread = LogAddress::default();
@@ -45,7 +45,7 @@ impl WrittenLog {
         }
     }
 
-    /// The epochs of those of `ranges`, which are in epoch order, that void nothing here.
+    /// Returns the epochs of the `ranges` that void nothing in this log. `ranges` must be in epoch order.
     #[must_use]
     pub fn obsolete(&self, ranges: &[TruncationRange]) -> Vec<VolumeEpoch> {
         if self.unread > LogAddress::default() {
@@ -67,7 +67,7 @@ impl WrittenLog {
         ranges.iter().filter(|range| voids_nothing(range)).map(|range| range.epoch).collect()
     }
 
-    /// The last log file that may hold something that one of `ranges`, which are in epoch order, voids.
+    /// Returns the last log file that may hold a record voided by `ranges`, which must be in epoch order.
     #[must_use]
     pub fn last_void_file(&self, ranges: &[TruncationRange]) -> Option<u32> {
         let is_void = |epoch: VolumeEpoch, last: Lsn| {
@@ -123,7 +123,7 @@ mod tests {
             "the second writer left nothing that was not durable"
         );
         assert_eq!(log.last_void_file(&ranges), Some(1));
-        // The batch of the first one was cut in two, and what is live of it moved on.
+        // The first writer's batch was partly truncated, and was relocated because of its live records.
         log.add(LogAddress::new(3, 4096), &header(1, 100));
         log.forget_below(LogAddress::new(2, 0));
         assert_eq!(log.obsolete(&ranges), epochs(&[3]));

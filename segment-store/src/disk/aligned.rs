@@ -1,5 +1,5 @@
-//! Memory that direct I/O accepts: aligned to 4096 bytes, in whole blocks. Buffers come and go with every transfer, the
-//! allocator is slow at this alignment, and the kernel clears every page that it hands out; so each thread keeps some.
+//! Buffers for direct I/O: aligned to 4096 bytes and sized in whole blocks. Each thread keeps a pool of them, because every
+//! transfer needs one, the allocator is slow at this alignment, and the kernel zeroes every new page.
 
 use std::alloc::{Layout, alloc_zeroed, dealloc, handle_alloc_error};
 use std::cell::RefCell;
@@ -25,34 +25,34 @@ pub const fn align_down(n: u64) -> u64 {
     n - n % ALIGN as u64
 }
 
-/// Bytes that a thread keeps at most: some groups of the log, and of the longest batches.
+/// The maximum size of a thread's buffer pool: enough for several log write groups and maximum-size batches.
 const KEPT_BYTES: usize = 16 << 20;
-/// From so many bytes on a kept buffer may be up to a quarter larger than asked for: groups of the log are hardly ever of the
-/// same size.
+/// Above this size, a pooled buffer may be up to a quarter larger than requested, because log write groups rarely have the same
+/// size.
 const EXACT_BYTES: usize = 16 * ALIGN;
 
 thread_local! {
     static KEPT: RefCell<Kept> = const { RefCell::new(Kept { buffers: VecDeque::new(), bytes: 0 }) };
 }
 
-/// Unused buffers, the latest last, each with its capacity.
+/// A pool of unused buffers with their capacities, the most recently used last.
 struct Kept {
     buffers: VecDeque<(NonNull<u8>, usize)>,
     bytes: usize,
 }
 
 impl Kept {
-    /// A buffer of `len` bytes, whole blocks, or somewhat more.
+    /// Takes a pooled buffer of `len` bytes (whole blocks), or slightly more.
     fn take(&mut self, len: usize) -> Option<(NonNull<u8>, usize)> {
         let fits = len..=if len > EXACT_BYTES { len + len / 4 } else { len };
-        // The latest one is the likeliest to be in the processor's cache.
+        // The most recently used buffer is the most likely to be in the CPU cache.
         let at = self.buffers.iter().rposition(|(_, capacity)| fits.contains(capacity))?;
         let (memory, capacity) = self.buffers.remove(at)?;
         self.bytes -= capacity;
         Some((memory, capacity))
     }
 
-    /// Keeps a buffer and gives up others, the oldest first: sizes that are no longer asked for go.
+    /// Adds a buffer to the pool and frees the oldest ones above the size limit, so that unused sizes age out.
     fn put(&mut self, memory: NonNull<u8>, capacity: usize) {
         self.buffers.push_back((memory, capacity));
         self.bytes += capacity;
@@ -79,7 +79,7 @@ fn layout(capacity: usize) -> Layout {
     Layout::from_size_align(capacity, ALIGN).expect("a length below isize::MAX, a power of two")
 }
 
-/// Zero bytes.
+/// Allocates `capacity` zeroed, aligned bytes.
 fn allocate(capacity: usize) -> NonNull<u8> {
     let layout = layout(capacity);
     // SAFETY: the layout has a size above zero.
@@ -88,9 +88,9 @@ fn allocate(capacity: usize) -> NonNull<u8> {
 }
 
 /// # Safety
-/// `memory` came from [`allocate`] with this capacity, and nobody uses it any more.
+/// `memory` must come from [`allocate`] with this capacity, and must no longer be in use.
 unsafe fn free(memory: NonNull<u8>, capacity: usize) {
-    // SAFETY: the caller's promise.
+    // SAFETY: guaranteed by the caller.
     unsafe { dealloc(memory.as_ptr(), layout(capacity)) }
 }
 
@@ -101,9 +101,9 @@ pub struct AlignedBuf {
     owner: Owner,
 }
 
-/// Whose memory it is.
+/// The owner of a buffer's memory.
 enum Owner {
-    /// The buffer's own, of so many bytes.
+    /// The buffer owns an allocation of this capacity.
     Buffer(usize),
     /// Part of a slab.
     Slab(Arc<Slab>),
@@ -121,7 +121,7 @@ unsafe impl Send for AlignedBuf {}
 unsafe impl Sync for AlignedBuf {}
 
 impl AlignedBuf {
-    /// `len` zero bytes; `len` is rounded up to whole blocks, at least one.
+    /// Returns a zeroed buffer of `len` bytes, rounded up to at least one whole block.
     #[must_use]
     pub fn zeroed(len: usize) -> AlignedBuf {
         AlignedBuf::kept(len).map_or_else(
@@ -133,7 +133,7 @@ impl AlignedBuf {
         )
     }
 
-    /// `len` bytes of arbitrary content, to be overwritten; `len` is rounded up likewise.
+    /// Returns a buffer with arbitrary contents for the caller to overwrite. `len` is rounded up to at least one whole block.
     #[must_use]
     pub fn for_overwrite(len: usize) -> AlignedBuf {
         let mut buffer = AlignedBuf::kept(len).unwrap_or_else(|| AlignedBuf::fresh(len));
@@ -152,19 +152,19 @@ impl AlignedBuf {
         AlignedBuf { memory: allocate(len), len, owner: Owner::Buffer(len) }
     }
 
-    /// The `len` bytes at `at` of a slab.
+    /// Creates a buffer over the `len` bytes at offset `at` of a slab.
     ///
     /// # Safety
-    /// They are whole blocks in the slab, and in no other buffer as long as this one lives.
+    /// The range must consist of whole blocks within the slab, and must not overlap another buffer while this one lives.
     pub(super) unsafe fn cut(slab: Arc<Slab>, at: usize, len: usize) -> AlignedBuf {
-        // SAFETY: inside the slab, by the caller's promise.
+        // SAFETY: the caller guarantees that `at` is inside the slab.
         let memory = unsafe { NonNull::new_unchecked(slab.start().add(at)) };
         let mut buffer = AlignedBuf { memory, len, owner: Owner::Slab(slab) };
         buffer.spoil();
         buffer
     }
 
-    /// The slab that it is part of.
+    /// Returns the slab that contains this buffer, if any.
     pub(super) fn slab(&self) -> Option<&Slab> {
         match &self.owner {
             Owner::Slab(slab) => Some(slab),
@@ -172,7 +172,7 @@ impl AlignedBuf {
         }
     }
 
-    /// Exposes code that relies on the old content.
+    /// In debug builds, fills the buffer with garbage to expose code that relies on its old contents.
     fn spoil(&mut self) {
         if cfg!(debug_assertions) {
             self.fill(0xa5);
@@ -184,9 +184,9 @@ impl Drop for AlignedBuf {
     fn drop(&mut self) {
         let (memory, Owner::Buffer(capacity)) = (self.memory, &self.owner) else { return };
         let capacity = *capacity;
-        // The thread may be ending, its buffers gone already: then this one goes too.
+        // If the thread is exiting and its pool is already destroyed, free the buffer directly.
         if KEPT.try_with(|kept| kept.borrow_mut().put(memory, capacity)).is_err() {
-            // SAFETY: allocated with this capacity, and not kept for another.
+            // SAFETY: the memory was allocated with this capacity and was not added to the pool.
             unsafe { free(memory, capacity) }
         }
     }
@@ -196,14 +196,14 @@ impl Deref for AlignedBuf {
     type Target = [u8];
 
     fn deref(&self) -> &[u8] {
-        // SAFETY: `len` initialised bytes that are this buffer's alone.
+        // SAFETY: this buffer exclusively owns `len` initialised bytes at `memory`.
         unsafe { std::slice::from_raw_parts(self.memory.as_ptr(), self.len) }
     }
 }
 
 impl DerefMut for AlignedBuf {
     fn deref_mut(&mut self) -> &mut [u8] {
-        // SAFETY: as above, and `self` is borrowed exclusively.
+        // SAFETY: as in `deref`, and `self` is borrowed exclusively.
         unsafe { std::slice::from_raw_parts_mut(self.memory.as_ptr(), self.len) }
     }
 }

@@ -1,14 +1,14 @@
-//! Another disk, with everything on it encrypted. Log, page store, page map and checkpoints lie above the seam, so all of them are, and
-//! none of their formats knows of it.
+//! A [`Disk`] wrapper that encrypts everything. The log, page store, page map and checkpoints all go through this trait, so they
+//! are all encrypted without any change to their formats.
 //!
-//! - What is written in place ([`Disk::append`], [`Disk::write`]) is as long as it was; its place is part of its encryption, and so is
-//!   the file's name. Small whole files ([`Disk::replace`]) are sealed.
-//! - A buffer that is written belongs to whoever brought it, who may keep it in a cache: what goes to the device is a copy. What is
-//!   read is decrypted where it lies.
-//! - The node's thread does it, at about the speed of a checksum: handing 8 KiB to another thread would take longer. What it costs:
-//!   `sextant bench encryption`.
+//! - Data written in place ([`Disk::append`], [`Disk::write`]) keeps its length, and its offset and file name are inputs to the
+//!   cipher. Small whole files ([`Disk::replace`]) are sealed.
+//! - A write encrypts into a copy, because the caller owns the buffer and may cache it. A read decrypts in place.
+//! - Encryption runs on the node's thread at about the speed of a checksum. Handing 8 KiB to another thread would take longer.
+//!   `sextant bench encryption` measures the cost.
 //!
-//! Fault model: as without. A torn write is old and new sectors of 512 bytes, damage is damage to the checksums above.
+//! Encryption does not change the fault model. A torn write is a mix of old and new 512-byte sectors, and the checksums of the
+//! layers above detect corruption.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -20,14 +20,14 @@ use sextant_node::encryption::{BlockCipher, DataKey, FileTweak, Sealer};
 
 use super::{AlignedBuf, Disk, FileId, Flush, LocalFuture, Pace, Slabs, Transfer};
 
-/// See the module.
+/// A disk that encrypts all data written to an underlying disk.
 pub struct EncryptedDisk {
     disk: Rc<dyn Disk>,
     cipher: RefCell<BlockCipher>,
     sealer: Sealer,
-    /// Of the open files, by their present names.
+    /// The current name and cipher tweak of each open file.
     tweaks: RefCell<BTreeMap<FileId, Named>>,
-    /// Memory that the ring knows, for what is on its way to the device.
+    /// Buffers registered with io_uring, for ciphertext that is being written.
     buffers: RefCell<Slabs>,
 }
 
@@ -37,7 +37,7 @@ struct Named {
 }
 
 impl EncryptedDisk {
-    /// Over `disk`, on which nothing was written but through one of these with the same key.
+    /// Wraps `disk`, which must only ever have been written through an `EncryptedDisk` with the same key.
     pub fn new(disk: Rc<dyn Disk>, key: &DataKey) -> io::Result<Rc<EncryptedDisk>> {
         Ok(Rc::new(EncryptedDisk {
             disk,
@@ -68,7 +68,7 @@ impl EncryptedDisk {
         Ok(hidden)
     }
 
-    /// Has `write` write the encrypted copy.
+    /// Encrypts `bytes` into a copy, passes the copy to `write`, and returns the original buffer.
     fn write_by<'a>(
         &'a self,
         (file, offset, bytes): (FileId, u64, AlignedBuf),
@@ -82,13 +82,13 @@ impl EncryptedDisk {
         })
     }
 
-    /// Decrypts what `read` brings.
+    /// Awaits `read` and decrypts the result in place.
     fn read_by<'a>(
         &'a self,
         (file, offset): (FileId, u64),
         read: LocalFuture<'a, Transfer>,
     ) -> LocalFuture<'a, Transfer> {
-        // The file may be closed, or have another name, when its bytes come.
+        // Look up the tweak now: the file may be closed or renamed before the read completes.
         let tweak = self.tweak(file);
         Box::pin(async move {
             let (result, mut bytes) = read.await;
@@ -215,7 +215,7 @@ mod tests {
 
     const TEXT: &[u8] = b"a text that nobody else may read";
 
-    /// Blocks full of the text.
+    /// Returns `blocks` blocks filled with the test text.
     fn text(blocks: usize) -> AlignedBuf {
         let mut bytes = AlignedBuf::zeroed(blocks * ALIGN);
         bytes.chunks_mut(TEXT.len()).for_each(|part| part.copy_from_slice(TEXT));
@@ -226,7 +226,7 @@ mod tests {
         bytes.windows(TEXT.len()).any(|part| part == TEXT)
     }
 
-    /// Everything that can be done to a disk; the text comes back, and the buffer that was written is as it was.
+    /// Exercises every disk operation. Reads must return the plaintext, and writes must leave their buffer unchanged.
     async fn play(disk: Rc<dyn Disk>, key: &DataKey) {
         let hidden = EncryptedDisk::new(disk.clone(), key).expect("a cipher");
         let file = hidden.create("log-000001.sxl", 16 * ALIGN as u64).await.expect("made");
@@ -260,7 +260,7 @@ mod tests {
             read.expect("read");
             assert!(bytes[..] == expected[..], "what was written, and zeros around it");
         }
-        // Under its new name it is another file: it is written before it is read.
+        // After a rename the old contents are unreadable, so write before reading.
         again.rename("log-000001.sxl", "log-000002.sxl").await.expect("renamed");
         let (written, _) = again.append(file, 0, text(1), Flush::DsyncWrite).await;
         written.expect("written");
@@ -268,7 +268,7 @@ mod tests {
         let (read, bytes) = again.read(file, 0, AlignedBuf::zeroed(ALIGN)).await;
         read.expect("read");
         assert!(bytes[..] == text(1)[..]);
-        // Another key reads noise, and no checkpoint.
+        // With the wrong key, reads return garbage and the checkpoint fails to load.
         let wrong = EncryptedDisk::new(disk.clone(), &DataKey::random()).expect("a cipher");
         assert!(wrong.load("checkpoint.sxc").is_err());
         let (read, bytes) = wrong.read(wrong.open("log-000002.sxl").expect("there"), 0, bytes).await;

@@ -1,5 +1,4 @@
-//! The files of a data folder as the operating system has them: open handles by number, and the operations that block.
-//! Shared by all backends that work on real files.
+//! The open file handles of a data folder, and blocking file operations. Shared by all backends that use real files.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -12,9 +11,9 @@ use std::sync::Arc;
 
 use super::{AlignedBuf, FileId, Pace};
 
-/// Bytes zeroed by one write when a file is made: log that is written beside it waits for no more.
+/// Bytes per write when zero-filling a new file. A concurrent log write waits for at most one such write.
 const ZERO_CHUNK: usize = 256 << 10;
-/// Extension of a file that is being made.
+/// The extension of a file that is still being created.
 const MAKING: &str = "new";
 
 /// Open files of one folder.
@@ -75,7 +74,7 @@ impl Files {
     }
 }
 
-/// Opens for direct I/O; where the file system knows none (tmpfs on older kernels), for buffered I/O.
+/// Opens a file for direct I/O, or for buffered I/O if the file system does not support that (tmpfs on older kernels).
 pub(super) fn open_direct(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     options.read(true).write(true);
@@ -88,8 +87,8 @@ pub(super) fn open_direct(path: &Path) -> io::Result<File> {
     }
 }
 
-/// See [`super::Disk::create`] and [`super::Disk::create_in_step`]. The file gets its name last: one that a crash left half
-/// made must not be taken for a damaged one at the next start. Blocks.
+/// Creates a zero-filled file for [`super::Disk::create`] and [`super::Disk::create_in_step`]. Blocks. The file gets its final
+/// name last, so that startup does not mistake a partly created file for a corrupt one.
 pub(super) fn create_zeroed(path: &Path, len: u64, pace: Option<&Pace>) -> io::Result<File> {
     let making = path.with_extension(MAKING);
     let made = (|| {
@@ -115,16 +114,16 @@ pub(super) fn create_zeroed(path: &Path, len: u64, pace: Option<&Pace>) -> io::R
         Ok(file)
     })();
     if made.is_err() {
-        // Nothing refers to it; what cannot be removed now is used the next time.
+        // Nothing refers to the temporary file. If removal fails, the next attempt reuses it.
         let _ = std::fs::remove_file(&making);
     }
     made
 }
 
-/// Takes disk space for `len` bytes from `offset` on without writing; the file ends there or later. Blocks.
+/// Allocates disk space for `len` bytes at `offset` without writing, and extends the file if necessary. Blocks.
 pub(super) fn reserve(file: &File, offset: u64, len: u64) -> io::Result<()> {
     match fallocate(file, 0, offset, len) {
-        // The file system cannot reserve; the writes behind will allocate.
+        // The file system does not support `fallocate`, so later writes will allocate the space.
         Err(error) if error.raw_os_error() == Some(libc::EOPNOTSUPP) => {
             let end = offset.saturating_add(len);
             if file.metadata()?.len() < end { file.set_len(end) } else { Ok(()) }
@@ -133,10 +132,10 @@ pub(super) fn reserve(file: &File, offset: u64, len: u64) -> io::Result<()> {
     }
 }
 
-/// Gives disk space back; the file stays as long as it is. Blocks.
+/// Punches a hole in the file without changing its length. Blocks.
 pub(super) fn release(file: &File, offset: u64, len: u64) -> io::Result<()> {
     match fallocate(file, libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_KEEP_SIZE, offset, len) {
-        // The file system cannot; the space stays the file's, to be reserved again for nothing.
+        // The file system cannot punch holes. The space stays allocated, so reserving it again is free.
         Err(error) if error.raw_os_error() == Some(libc::EOPNOTSUPP) => Ok(()),
         released => released,
     }
@@ -150,7 +149,7 @@ fn fallocate(file: &File, mode: libc::c_int, offset: u64, len: u64) -> io::Resul
     if code == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
-/// Makes names in the file's folder durable. Blocks.
+/// Fsyncs the directory that contains `path`. Blocks.
 pub(super) fn sync_parent(path: &Path) -> io::Result<()> {
     let dir = path.parent().ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "no parent folder"))?;
     File::open(dir)?.sync_all()
@@ -179,7 +178,7 @@ mod tests {
     fn a_file_has_its_name_only_when_it_is_whole() {
         let dir = tempfile::tempdir().expect("a folder");
         let path = dir.path().join("log-000001.sxl");
-        // What a crash in the middle leaves.
+        // Simulate a crash in the middle of creating the file.
         std::fs::write(path.with_extension(MAKING), [9; 100]).expect("written");
         let file = create_zeroed(&path, 3 << 20, None).expect("made");
         assert_eq!(file.metadata().expect("there").len(), 3 << 20);
@@ -187,7 +186,7 @@ mod tests {
         assert!(!path.with_extension(MAKING).exists());
         let again = create_zeroed(&path, 4096, None).map(|_| ()).expect_err("it exists");
         assert_eq!(again.kind(), io::ErrorKind::AlreadyExists);
-        // No space for so much: nothing is left behind.
+        // Creating a file that cannot fit must leave nothing behind.
         let other = dir.path().join("log-000002.sxl");
         assert!(create_zeroed(&other, u64::MAX, None).is_err());
         assert_eq!(std::fs::read_dir(dir.path()).expect("a folder").count(), 1);

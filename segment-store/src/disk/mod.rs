@@ -1,18 +1,17 @@
-//! The disk, behind a seam: files of one data folder, named by a string and addressed by a [`FileId`].
+//! The disk abstraction: the files of one data folder, opened by name and addressed by a [`FileId`].
 //!
-//! Fault model. A write that has returned without error is still volatile until a flush behind it has; a crash may
-//! keep any part of what was not flushed, torn at 512 bytes. A write or flush that **fails** leaves the disk in an unknown
-//! state: it is never retried, the node stops. Reads may fail or bring back wrong bytes; everything that is
-//! read is checked by checksums above this seam.
+//! Fault model. A successful write is volatile until a later flush has succeeded. A crash may keep any part of the unflushed data,
+//! torn at 512-byte boundaries. A **failed** write or flush leaves the disk in an unknown state, so it is never retried and the
+//! node stops. Reads may fail or return wrong bytes, and the layers above verify everything with checksums.
 //!
 //! | backend | when |
 //! | --- | --- |
-//! | [`uring`] | always, where the kernel lets us: the node's one thread submits, epoll wakes it for completions |
-//! | [`threads`] | where `io_uring_setup` is forbidden: the same calls on tokio's blocking threads |
-//! | [`stream`] | background reads of either, on a ring of their own where the kernel lets us |
-//! | [`encrypted`] | in front of either, in a folder that is encrypted |
+//! | [`uring`] | whenever the kernel allows: the node's thread submits, and epoll wakes it for completions |
+//! | [`threads`] | if `io_uring_setup` is forbidden: the same calls on tokio's blocking threads |
+//! | [`stream`] | background reads, on a separate ring if the kernel allows |
+//! | [`encrypted`] | wraps either backend in an encrypted folder |
 //!
-//! The simulator brings another one of its own.
+//! The simulator supplies its own backend.
 
 mod aligned;
 mod encrypted;
@@ -45,10 +44,10 @@ pub use slab::Slabs;
 pub use threads::ThreadDisk;
 pub use uring::UringDisk;
 
-/// A future of the node's one thread.
+/// A boxed future that stays on the node's thread.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
-/// Waits for all of them, which make progress together.
+/// Polls all futures concurrently and returns their results in order.
 pub(crate) async fn join_all<T>(futures: Vec<LocalFuture<'_, T>>) -> Vec<T> {
     enum Slot<'a, T> {
         Running(LocalFuture<'a, T>),
@@ -84,12 +83,12 @@ pub struct FileId(pub u32);
 pub enum Flush {
     /// The write itself is durable (RWF_DSYNC).
     DsyncWrite,
-    /// The write, and linked behind it an fdatasync.
+    /// The write is followed by a linked fdatasync.
     LinkedFdatasync,
 }
 
 impl Flush {
-    /// For logs and metrics.
+    /// Returns the name used in logs and metrics.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -99,20 +98,21 @@ impl Flush {
     }
 }
 
-/// True when the device has no space left, or none that this node may use: a quota was reached.
+/// Whether the error means that the disk is full or a quota is exceeded.
 pub(crate) fn is_out_of_space(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
-/// A finished transfer and its buffer.
+/// The result of a read or write, together with its buffer.
 pub type Transfer = (io::Result<()>, AlignedBuf);
 
-/// The seam. Offsets and lengths of transfers are multiples of [`ALIGN`]. A transfer is whole or an error.
+/// File I/O for one data folder. Offsets and lengths of transfers are multiples of [`ALIGN`]. A transfer either completes fully or
+/// fails.
 pub trait Disk {
-    /// For logs and metrics.
+    /// Returns the backend's name for logs and metrics.
     fn name(&self) -> &'static str;
 
-    /// Whether nothing reaches the device as it is.
+    /// Whether data is encrypted before it reaches the device.
     fn is_encrypted(&self) -> bool {
         false
     }
@@ -123,18 +123,19 @@ pub trait Disk {
     /// Opens a file for transfers.
     fn open(&self, name: &str) -> io::Result<FileId>;
 
-    /// Bytes of a file.
+    /// Returns a file's length in bytes.
     fn len(&self, file: FileId) -> io::Result<u64>;
 
-    /// Forgets an opened file; what is in flight on it still finishes.
+    /// Closes a file. Operations in flight on it still complete.
     fn close(&self, file: FileId);
 
-    /// Makes a file of `len` zero bytes, written so that later writes neither extend it nor convert extents, durable
-    /// together with its name. A crash leaves the whole file or none of that name. Fails with
-    /// [`io::ErrorKind::StorageFull`] or [`io::ErrorKind::QuotaExceeded`] when there is no space, leaving nothing behind.
+    /// Durably creates a file of `len` zero bytes. The zeros are really written, so that later writes neither extend the file nor
+    /// convert extents. A crash leaves either the whole file or no file of that name. Without enough space, fails with
+    /// [`io::ErrorKind::StorageFull`] or [`io::ErrorKind::QuotaExceeded`] and leaves nothing behind.
     fn create<'a>(&'a self, name: &'a str, len: u64) -> LocalFuture<'a, io::Result<FileId>>;
 
-    /// The same for a file that is not needed yet: no faster than it becomes due, if the backend takes time at all.
+    /// Like [`Disk::create`], for a file that is not needed yet: zero-fills it no faster than the [`Pace`] allows. Backends may
+    /// ignore the pace.
     fn create_in_step<'a>(
         &'a self,
         name: &'a str,
@@ -147,52 +148,51 @@ pub trait Disk {
     /// Makes a file longer; the new bytes read as zeros.
     fn extend<'a>(&'a self, file: FileId, len: u64) -> LocalFuture<'a, io::Result<()>>;
 
-    /// Gives the space of a part of the file back to the device, if the file system can. Nothing may be written there until
-    /// it was reserved again.
+    /// Returns the space of a range of the file to the file system, if it supports that. The range must not be written until it is
+    /// reserved again.
     fn release(&self, file: FileId, offset: u64, len: u64) -> LocalFuture<'_, io::Result<()>>;
 
-    /// Takes space for a part of the file that was released. Fails like [`Disk::create`] when there is none.
+    /// Allocates space for a range that was released. Fails like [`Disk::create`] if there is not enough.
     fn reserve(&self, file: FileId, offset: u64, len: u64) -> LocalFuture<'_, io::Result<()>>;
 
-    /// Renames durably. What the file holds is given up: under its new name it is written before it is read.
+    /// Renames a file durably. Its contents become undefined, so the caller must write them before reading.
     fn rename<'a>(&'a self, from: &'a str, to: &'a str) -> LocalFuture<'a, io::Result<()>>;
 
     /// Deletes durably.
     fn delete<'a>(&'a self, name: &'a str) -> LocalFuture<'a, io::Result<()>>;
 
-    /// Replaces a whole file atomically and durably (written beside it, flushed, renamed).
+    /// Replaces a whole file atomically and durably: writes a temporary file, flushes it and renames it.
     fn replace<'a>(&'a self, name: &'a str, bytes: Vec<u8>) -> LocalFuture<'a, io::Result<()>>;
 
     /// Reads a whole file that [`Disk::replace`] wrote; `None` when there is none.
     fn load(&self, name: &str) -> io::Result<Option<Vec<u8>>>;
 
-    /// Writes and makes durable.
+    /// Writes the buffer and makes it durable.
     fn append(&self, file: FileId, offset: u64, bytes: AlignedBuf, flush: Flush)
     -> LocalFuture<'_, Transfer>;
 
-    /// Writes; durable only behind a later [`Disk::sync`].
+    /// Writes the buffer. It is durable only after a later [`Disk::sync`].
     fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, Transfer>;
 
     /// Fills the buffer from the file.
     fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer>;
 
-    /// Fills the buffer like [`Disk::read`], as part of a long stream that can wait: it does not hold up reads and writes for
-    /// clients.
+    /// Like [`Disk::read`], for long low-priority scans. It does not delay reads and writes for clients.
     fn read_background(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer> {
         self.read(file, offset, into)
     }
 
-    /// Hands over what is queued and takes the completions that are there, without waiting: true when there were some. Their
-    /// waiters are woken.
+    /// Submits queued operations and processes available completions without blocking, waking their waiters. Returns true if there
+    /// were completions.
     fn reap(&self) -> bool {
         false
     }
 
-    /// Makes durable what was written to the file.
+    /// Makes earlier writes to the file durable.
     fn sync(&self, file: FileId) -> LocalFuture<'_, io::Result<()>>;
 }
 
-/// Opens the folder `dir` with the best backend that works here. To be called inside the node's runtime.
+/// Opens the folder `dir` with the best available backend. Must be called inside the node's runtime.
 pub fn open(dir: &Path) -> io::Result<Rc<dyn Disk>> {
     match UringDisk::open(dir) {
         Ok(disk) => Ok(disk),

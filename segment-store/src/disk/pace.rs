@@ -1,11 +1,12 @@
-//! How fast a file is written that is not needed yet: in step with the log, so that its zeros never keep the device busy alone.
+//! Paces the zero-filling of a preallocated log file to the rate of log writes, so that it never saturates the device by itself.
 
 use std::io;
 use std::sync::Arc;
 
 use parking_lot::{Condvar, Mutex};
 
-/// Shared by the thread that writes the file and the task that will need it. The file is given up when the [`Pacer`] is gone.
+/// The progress limit shared by the thread that zero-fills a file and the task that will need the file. Dropping the [`Pacer`]
+/// cancels the file.
 #[derive(Debug, Default)]
 pub struct Pace {
     state: Mutex<State>,
@@ -14,26 +15,26 @@ pub struct Pace {
 
 #[derive(Debug, Default)]
 struct State {
-    /// So many bytes should be there by now.
+    /// The number of bytes that should have been written by now.
     due: u64,
-    /// The writing thread waits, having written so many.
+    /// The number of bytes written so far, if the writing thread is waiting.
     waits_at: Option<u64>,
     given_up: bool,
 }
 
-/// The side that says how much is due.
+/// The controlling side of a [`Pace`]: it sets how many bytes should have been written.
 #[derive(Debug, Default)]
 pub struct Pacer(Arc<Pace>);
 
 impl Pacer {
-    /// The other side.
+    /// Returns the handle for the writing thread.
     #[must_use]
     pub fn pace(&self) -> Arc<Pace> {
         Arc::clone(&self.0)
     }
 
-    /// So many bytes should be there by now; what was due stays due. Said with every group of the log, of which many are
-    /// due before there is anything to do: those wake no thread.
+    /// Raises the number of bytes that should have been written by now. It is called for every log write group, so it wakes the
+    /// writing thread only if there is work to do.
     pub fn due(&self, bytes: u64) {
         let mut state = self.0.state.lock();
         state.due = state.due.max(bytes);
@@ -51,7 +52,7 @@ impl Drop for Pacer {
 }
 
 impl Pace {
-    /// Blocks until the bytes behind `made` are due. An error when the file is no longer wanted.
+    /// Blocks until more than `made` bytes are due. Fails if the file was cancelled.
     pub(super) fn wait(&self, made: u64) -> io::Result<()> {
         let mut state = self.state.lock();
         while state.due <= made {
@@ -82,7 +83,7 @@ mod tests {
             }
             made
         });
-        // One that asks for nothing new between those that do.
+        // A lower target must have no effect.
         (20..=30).for_each(|bytes| pacer.due(bytes));
         pacer.due(25);
         drop(pacer);

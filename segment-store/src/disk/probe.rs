@@ -1,16 +1,16 @@
-//! Which way of making a write durable is better on this device: measured once, at start-up.
+//! Measures once, at startup, which flush method is faster on this device.
 
 use std::io;
 use std::time::{Duration, Instant};
 
 use super::{ALIGN, AlignedBuf, Disk, Flush};
 
-/// Name of the file that the measurement writes to; removed behind it.
+/// The scratch file for the measurement, which is removed afterwards.
 const PROBE_FILE: &str = "probe.tmp";
-/// Writes per way, alternating, so that both see the same noise.
+/// The number of writes per flush method. The methods alternate, so that both see the same noise.
 const ROUNDS: usize = 16;
 
-/// Measures both ways and says which is better, with the median of each.
+/// Times both flush methods. Returns the better one, and the median latencies of `DsyncWrite` and `LinkedFdatasync`.
 pub async fn choose_flush(disk: &dyn Disk) -> io::Result<(Flush, Duration, Duration)> {
     if disk.list()?.iter().any(|name| name == PROBE_FILE) {
         disk.delete(PROBE_FILE).await?;
@@ -38,8 +38,8 @@ pub async fn choose_flush(disk: &dyn Disk) -> io::Result<(Flush, Duration, Durat
     Ok((better(dsync, linked), dsync, linked))
 }
 
-/// One operation costs the processor less than two that are linked, so the second way has to be clearly faster: where both are
-/// about the same, as on most devices, six nodes that start on a busy machine would choose at random.
+/// Chooses the linked fdatasync only if it is clearly faster, because two linked operations cost more CPU than one. On most
+/// devices the two are about equal, and without the margin six nodes starting on a busy machine would choose at random.
 fn better(dsync: Duration, linked: Duration) -> Flush {
     if linked * 5 < dsync * 4 { Flush::LinkedFdatasync } else { Flush::DsyncWrite }
 }

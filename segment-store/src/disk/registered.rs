@@ -1,5 +1,5 @@
-//! What the ring knows beforehand: files, and slabs as far as the process may lock memory. An operation on them need not look up the
-//! file and pin the memory each time.
+//! Registration of files and slabs with io_uring, which saves each operation from looking up the file and pinning the memory.
+//! Slabs are registered up to the process's locked-memory limit.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -13,12 +13,13 @@ use parking_lot::Mutex;
 use super::slab::{SLAB_BYTES, Slab};
 use super::{AlignedBuf, FileId};
 
-/// Files at most; the others are looked up. A terabyte of log has sixteen thousand, of which few are written.
+/// The maximum number of registered files. Others use plain descriptors. A terabyte of log has 16,000 files, but few are being
+/// written.
 const FILES: u32 = 1024;
-/// Slabs at most: 8 GiB.
+/// The maximum number of registered slabs (8 GiB).
 const SLABS: u16 = 4096;
 
-/// A slab's place in the ring's table. Given back with the slab.
+/// A slab's index in the ring's buffer table. It is released when the slab is dropped.
 pub(super) struct Registration {
     place: u16,
     gone: Arc<Mutex<Vec<u16>>>,
@@ -30,34 +31,34 @@ impl Drop for Registration {
     }
 }
 
-/// See the module.
+/// The tables of files and buffers that are registered with one ring.
 #[derive(Default)]
 pub(super) struct Registered {
     files: RefCell<Files>,
-    /// Places of the table of slabs that are in use or were.
+    /// Allocates indexes in the buffer table.
     slabs: RefCell<Places>,
-    /// Places whose slabs are gone. The kernel holds their memory until they are unregistered.
+    /// Indexes whose slabs were dropped. The kernel pins their memory until they are unregistered.
     gone: Arc<Mutex<Vec<u16>>>,
 }
 
 #[derive(Default)]
 struct Places {
     free: Vec<u16>,
-    /// From here on none was ever used.
+    /// The first index that has never been used.
     next: u16,
-    /// How many there are; none where the kernel knows no such table.
+    /// The table size, or zero if the kernel does not support the table.
     end: u16,
 }
 
 #[derive(Default)]
 struct Files {
-    /// `None` where the table was full.
+    /// Each file's table index, or `None` if the table was full.
     places: BTreeMap<FileId, Option<u32>>,
     free: Vec<u32>,
 }
 
 impl Registered {
-    /// Makes the tables. Kernels before 5.19 know no empty ones: there everything goes as it would without.
+    /// Creates the tables. Kernels before 5.19 do not support sparse tables, and then nothing is registered.
     pub(super) fn new(ring: &Submitter<'_>) -> Registered {
         let files = ring.register_files_sparse(FILES).map_or(0, |()| FILES);
         let slabs = ring.register_buffers_sparse(SLABS.into()).map_or(0, |()| SLABS);
@@ -68,7 +69,7 @@ impl Registered {
         }
     }
 
-    /// The place of a file in the ring's table.
+    /// Returns a file's index in the ring's file table, registering it on first use.
     pub(super) fn file(&self, ring: &Submitter<'_>, id: FileId, fd: RawFd) -> Option<u32> {
         let mut files = self.files.borrow_mut();
         if let Some(place) = files.places.get(&id) {
@@ -79,7 +80,7 @@ impl Registered {
         place
     }
 
-    /// The file is closed: the ring must not keep it open.
+    /// Unregisters a closed file, so that the ring does not keep it open.
     pub(super) fn forget_file(&self, ring: &Submitter<'_>, id: FileId) {
         let mut files = self.files.borrow_mut();
         if let Some(Some(place)) = files.places.remove(&id)
@@ -89,11 +90,11 @@ impl Registered {
         }
     }
 
-    /// The place in the ring's table of the slab that a buffer lies in.
+    /// Returns the buffer table index of the slab that contains `buffer`, registering it on first use.
     pub(super) fn slab(&self, ring: &Submitter<'_>, buffer: &AlignedBuf) -> Option<u16> {
         let slab = buffer.slab()?;
         let registration = slab.registration.get_or_init(|| self.register(ring, slab)).as_ref()?;
-        // Another ring may know it.
+        // The slab may be registered with a different ring.
         Arc::ptr_eq(&registration.gone, &self.gone).then_some(registration.place)
     }
 
@@ -120,7 +121,7 @@ impl Registered {
 
 fn update(ring: &Submitter<'_>, place: u16, start: *mut u8, len: usize) -> io::Result<()> {
     let memory = libc::iovec { iov_base: start.cast(), iov_len: len };
-    // SAFETY: the kernel holds the memory's pages by itself, so they outlive the mapping; and no operation names the place
-    // once the slab is gone, because each of its buffers holds the slab.
+    // SAFETY: the kernel pins the pages itself, so they outlive the mapping. No operation uses the index after the slab is
+    // dropped, because each buffer holds a reference to its slab.
     unsafe { ring.register_buffers_update(place.into(), &[memory], None) }
 }

@@ -1,8 +1,7 @@
 //! One io_uring and the operations in flight on it.
 //!
-//! What must hold: a buffer in flight is owned by the ring's table, not by the future that waits for it, so a future that is
-//! dropped early leaves no memory for the kernel to write into; and the table outlives the ring's last completion
-//! ([`Ring::drop`] waits for it).
+//! Invariants: a buffer in flight is owned by the ring's table, not by the waiting future, so dropping the future early cannot
+//! free memory that the kernel still writes to. The table outlives the ring's last completion, which [`Ring::drop`] waits for.
 
 use std::cell::{Cell, RefCell};
 use std::io;
@@ -18,36 +17,36 @@ use super::{AlignedBuf, FileId};
 
 /// Entries of the submission queue; twice as many completions fit.
 const ENTRIES: u32 = 256;
-/// Most bytes of one operation. Linux moves 0x7ffff000 bytes at most. Small in tests, so that they see transfers in parts.
+/// The maximum bytes per operation. Linux transfers at most 0x7ffff000. It is small in tests, to exercise split transfers.
 const OPERATION_BYTES_MAX: usize = if cfg!(test) { 256 << 10 } else { 1 << 30 };
-/// Pause before the kernel is asked again to take what it had no memory for.
+/// The delay before resubmitting entries that the kernel had no memory for.
 pub(super) const RETRY: Duration = Duration::from_millis(1);
-/// How often it is asked when something has to wait for it.
+/// The maximum number of such retries while the caller is blocked.
 const TRIES_MAX: u32 = 2000;
-/// What this backend asks of the kernel. Linux 5.1 to 5.5 have rings without the first two.
+/// The io_uring opcodes that this backend needs. Linux 5.1 to 5.5 lack the first two.
 const OPERATIONS: [u8; 4] =
     [opcode::Read::CODE, opcode::Write::CODE, opcode::WriteFixed::CODE, opcode::Fsync::CODE];
 
-/// Bytes moved, or why none were; and the buffer if it came back.
+/// The number of bytes transferred or the error, and the operation's buffer if it had one.
 pub(super) type Finished = (io::Result<usize>, Option<AlignedBuf>);
 
-/// When the kernel is told of an operation.
+/// When an operation is submitted to the kernel.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum When {
-    /// At once: a commit waits for it.
+    /// Immediately, because a commit waits for it.
     Now,
-    /// With everything else that this turn of the thread brings, so that the device is rung once for many.
+    /// Together with the other operations of this event loop iteration, so that the device is notified once for many.
     EndOfTurn,
 }
 
-/// What an operation works on.
+/// The file and memory that an operation works on.
 pub(super) struct Subject {
-    /// The file's descriptor, or its place in the ring's table: [`Subject::flags`] says which.
+    /// The file descriptor, or the registered file's index if [`Subject::flags`] has `FIXED_FILE`.
     pub(super) fd: types::Fd,
     flags: squeue::Flags,
     pub(super) memory: *mut u8,
     pub(super) len: u32,
-    /// Place in the ring's table of the slab that the memory is part of.
+    /// The registered buffer index of the slab that contains the memory.
     pub(super) slab: Option<u16>,
 }
 
@@ -56,13 +55,13 @@ pub(super) type Entries = (squeue::Entry, Option<squeue::Entry>);
 
 /// One operation in flight.
 struct InFlight {
-    /// The file stays open, the buffer stays where it is, until the kernel is done.
+    /// Keeps the file open, as `buffer` keeps the memory alive, until the kernel is done.
     _file: Arc<std::fs::File>,
     buffer: Option<AlignedBuf>,
     /// Completions still to come: two for a write with a linked flush.
     parts: u8,
     moved: usize,
-    /// Fewer bytes were moved than asked for. The kernel cancels a linked flush then, and the caller asks for the rest.
+    /// Whether the transfer was short. The kernel then cancels a linked flush, and the caller resubmits the rest.
     is_short: bool,
     failed: Option<io::Error>,
     done: oneshot::Sender<Finished>,
@@ -74,28 +73,28 @@ struct Table {
     free: Vec<usize>,
 }
 
-/// See the module.
+/// An io_uring with its registered resources and its operations in flight.
 pub(super) struct Ring {
     ring: RefCell<IoUring>,
     registered: Registered,
     table: RefCell<Table>,
     in_flight: Cell<usize>,
-    /// Something is queued of which the kernel has not been told.
+    /// Notified when entries are queued but not yet submitted to the kernel.
     pub(super) queued: Notify,
-    /// How often the kernel is yet to take nothing, with this error.
+    /// Fault injection: how many more submissions fail, and with which errno.
     #[cfg(test)]
     pub(super) refusals: Cell<(u32, i32)>,
 }
 
 impl Ring {
-    /// A new ring. Fails where the kernel gives none, or one without the operations that are needed.
+    /// Creates a ring. Fails if io_uring is unavailable or lacks a required operation.
     pub(super) fn new() -> io::Result<Ring> {
-        // Completions need no interrupt of a running thread, and one thread alone submits; older kernels know
-        // neither and get a plain ring.
+        // Use cooperative task running, so that completions do not interrupt the thread, and single-issuer mode. Older kernels
+        // support neither and get a plain ring.
         let tuned = IoUring::builder().setup_coop_taskrun().setup_single_issuer().build(ENTRIES);
         let ring = tuned.or_else(|_| IoUring::new(ENTRIES))?;
         let mut probe = Probe::new();
-        // Kernels that have no probe have no such operations either.
+        // Kernels that do not support probing do not support these operations either.
         let probed = ring.submitter().register_probe(&mut probe);
         check_operations(|operation| probed.is_ok() && probe.is_supported(operation))?;
         Ok(Ring {
@@ -109,13 +108,13 @@ impl Ring {
         })
     }
 
-    /// For epoll.
+    /// Returns the ring's file descriptor, for epoll.
     pub(super) fn fd(&self) -> RawFd {
         self.ring.borrow().as_raw_fd()
     }
 
-    /// Hands over an operation on the buffer from `from` on. From the moment its entries are queued the table owns file and
-    /// buffer until the completion has come, whatever goes wrong.
+    /// Submits an operation on the buffer, starting at offset `from`. Once its entries are queued, the table owns the file and the
+    /// buffer until completion, even on errors.
     pub(super) fn submit(
         &self,
         (id, file): (FileId, Arc<std::fs::File>),
@@ -137,7 +136,7 @@ impl Ring {
             done,
         });
         self.in_flight.set(self.in_flight.get() + 1);
-        // The length is carried along, so that a completion says whether all of it was moved.
+        // Store the length in the user data, so that the completion can detect a short transfer.
         let data = (slot as u64) << 32 | u64::from(subject.len);
         self.queue(first.user_data(data).flags(subject.flags));
         if let Some(second) = second {
@@ -171,7 +170,7 @@ impl Ring {
         Subject { fd, flags, memory: rest.as_mut_ptr(), len, slab }
     }
 
-    /// Makes room for two entries in the queue. Fails when the kernel takes none for seconds.
+    /// Makes room for two entries in the submission queue. Fails if the kernel accepts none for seconds.
     fn make_room(&self) -> io::Result<()> {
         let has_room = || {
             let mut ring = self.ring.borrow_mut();
@@ -196,7 +195,8 @@ impl Ring {
         queued.expect("room for two entries was made just now, and nothing else queues");
     }
 
-    /// Tells the kernel of what is queued, unless there is nothing and no completion waits for room. False: see [`Ring::enter`].
+    /// Submits queued entries, skipping the system call if there are none and the completion queue has not overflowed. Returns
+    /// false in the same cases as [`Ring::enter`].
     pub(super) fn enter_for_queued(&self) -> io::Result<bool> {
         let idle = {
             let mut ring = self.ring.borrow_mut();
@@ -206,8 +206,8 @@ impl Ring {
         if idle { Ok(true) } else { self.enter() }
     }
 
-    /// Tells the kernel of everything that is queued. False when it did not take all of it, because it has no memory or
-    /// completions must be taken first: then the caller comes back soon.
+    /// Submits all queued entries. Returns false if the kernel did not accept them all, because it lacks memory or completions
+    /// must be reaped first. The caller must then retry soon.
     fn enter(&self) -> io::Result<bool> {
         loop {
             match self.submit_queue() {
@@ -233,7 +233,7 @@ impl Ring {
         self.ring.borrow().submit()
     }
 
-    /// Takes every completion that is there; true when there were some.
+    /// Processes all available completions. Returns true if there were any.
     pub(super) fn complete(&self) -> bool {
         let mut some = false;
         loop {
@@ -246,7 +246,7 @@ impl Ring {
         }
     }
 
-    /// Fails every wait for an operation; files and buffers stay with the table.
+    /// Fails the waiters of all operations in flight. The table keeps their files and buffers.
     pub(super) fn abandon(&self) {
         for operation in self.table.borrow_mut().slots.iter_mut().flatten() {
             let (unheard, _) = oneshot::channel();
@@ -267,7 +267,7 @@ impl Ring {
             }
             Ok(_) => {}
             Err(_) if operation.is_short && result == -libc::ECANCELED => {}
-            // The first error is the cause; a linked flush behind it is only cancelled.
+            // Keep the first error. A linked flush after it only reports cancellation.
             Err(_) => {
                 operation.failed.get_or_insert_with(|| io::Error::from_raw_os_error(-result));
             }
@@ -284,13 +284,13 @@ impl Ring {
         }
     }
 
-    /// The ring keeps the file open no longer.
+    /// Unregisters a file, so that the ring no longer keeps it open.
     pub(super) fn forget_file(&self, file: FileId) {
         self.registered.forget_file(&self.ring.borrow().submitter(), file);
     }
 }
 
-/// Errors that say "not now": the kernel has no memory for the operation, or completions must be taken first.
+/// Whether the error is transient: the kernel lacks memory, or completions must be reaped first.
 fn is_temporary(error: &io::Error) -> bool {
     matches!(error.raw_os_error(), Some(libc::EBUSY | libc::EAGAIN | libc::EINTR))
 }
@@ -318,7 +318,7 @@ impl Drop for Ring {
                     std::thread::sleep(RETRY);
                 }
                 Err(_) => {
-                    // The kernel may still write into the buffers: better leaked than freed.
+                    // The kernel may still write into the buffers, so leak them instead of freeing them.
                     std::mem::forget(std::mem::take(&mut *self.table.borrow_mut()));
                     return;
                 }

@@ -1,9 +1,9 @@
-//! Memory for the groups of the log, in slabs that are one huge page each where the kernel has one. A write of 1 MiB out of
-//! ordinary pages is 256 pieces of memory for the device, out of a huge page it is one; and a slab can be made known to the ring for
-//! good ([`super::registered`]).
+//! Allocates buffers for log write groups from slabs, each of which is one huge page if available. A 1 MiB write from ordinary
+//! pages is 256 memory segments for the device, but only one from a huge page. A slab can also be registered with io_uring
+//! permanently ([`super::registered`]).
 //!
-//! Buffers are cut off one behind the other. Groups leave memory in the order in which they came, so a slab becomes free as a
-//! whole, and is used again.
+//! Buffers are allocated sequentially within a slab. Write groups are freed in allocation order, so a slab becomes free as a whole
+//! and is reused.
 
 use std::collections::VecDeque;
 use std::ptr::NonNull;
@@ -14,48 +14,48 @@ use memmap2::{Advice, MmapMut};
 use super::registered::Registration;
 use super::{AlignedBuf, align_up};
 
-/// Bytes of a slab: a huge page of x86-64, and of arm64 with pages of 4 KiB.
+/// The slab size: one huge page on x86-64, and on arm64 with 4 KiB pages.
 pub(crate) const SLAB_BYTES: usize = 2 << 20;
-/// Unused slabs that are kept.
+/// The number of unused slabs to keep for reuse.
 const SPARE: usize = 2;
 
-/// See the module.
+/// A huge-page-aligned memory region from which I/O buffers are allocated.
 pub(super) struct Slab {
-    /// Keeps the memory; its bytes are reached by the buffers cut from it only, of which no two overlap.
+    /// Owns the mapping. Its bytes are accessed only through the slab's buffers, which never overlap.
     _map: MmapMut,
     start: NonNull<u8>,
-    /// What the ring knows it as, once it was asked; `None` where it may not know so much memory.
+    /// The slab's io_uring registration, set on first use. `None` if no more memory could be registered.
     pub(super) registration: OnceLock<Option<Registration>>,
 }
 
 // SAFETY: the slab owns its memory, and hands out none of it by itself.
 unsafe impl Send for Slab {}
-// SAFETY: as above.
+// SAFETY: as for `Send`.
 unsafe impl Sync for Slab {}
 
 impl Slab {
     fn map() -> std::io::Result<Slab> {
-        // Twice the size has an aligned slab in it. What lies around it is never touched, so it takes no memory.
+        // A mapping of twice the size contains an aligned slab. The rest is never touched, so it uses no memory.
         let mut map = MmapMut::map_anon(2 * SLAB_BYTES)?;
-        // Without huge pages it is ordinary memory.
+        // If huge pages are unavailable, ordinary pages work too.
         let _ = map.advise(Advice::HugePage);
         let before = map.as_ptr().align_offset(SLAB_BYTES);
         let start = NonNull::from(&mut map[before..before + SLAB_BYTES]).cast();
         Ok(Slab { _map: map, start, registration: OnceLock::new() })
     }
 
-    /// Where it starts.
+    /// Returns the slab's start address.
     pub(super) fn start(&self) -> *mut u8 {
         self.start.as_ptr()
     }
 }
 
-/// See the module.
+/// A bump allocator for I/O buffers over a pool of slabs.
 #[derive(Default)]
 pub struct Slabs {
-    /// All of them, the one that buffers are being cut from last.
+    /// All slabs. New buffers are allocated from the last one.
     slabs: VecDeque<Arc<Slab>>,
-    /// Bytes cut off the last one.
+    /// The number of bytes allocated from the last slab.
     cut: usize,
 }
 
@@ -66,7 +66,8 @@ impl std::fmt::Debug for Slabs {
 }
 
 impl Slabs {
-    /// `len` bytes of whatever was there before, rounded up to whole blocks. What does not fit into a slab has memory of its own.
+    /// Returns a buffer with arbitrary contents of `len` bytes, rounded up to whole blocks. A buffer larger than a slab is
+    /// allocated separately.
     pub fn buffer(&mut self, len: usize) -> AlignedBuf {
         let len = align_up(len.max(1));
         let last_has_room = !self.slabs.is_empty() && self.cut + len <= SLAB_BYTES;
@@ -75,11 +76,11 @@ impl Slabs {
         }
         let at = self.cut;
         self.cut += len;
-        // SAFETY: in the slab, and behind everything cut off it since it was last unused.
+        // SAFETY: the range is inside the slab, after all buffers allocated since the slab was last unused.
         unsafe { AlignedBuf::cut(self.slabs[self.slabs.len() - 1].clone(), at, len) }
     }
 
-    /// Goes on with an unused slab, a new one if need be. False where there is no memory.
+    /// Switches to an unused slab, mapping a new one if necessary. Returns false if that fails.
     fn go_on(&mut self) -> bool {
         let mut spare = 0;
         self.slabs.retain_mut(|slab| {

@@ -1,9 +1,7 @@
-//! Long background reads (scrub, copies of segments) on a thread and a ring of their own, so that a stream of megabytes
-//! neither fills the ring of the hot path nor takes turns of the thread that serves it. The runtime is tokio-uring's; it
-//! starts with the first read.
+//! Long background reads (scrubbing, segment copies) on a separate thread and ring, so that they neither fill the foreground ring
+//! nor take time from its thread. The thread runs tokio-uring and starts with the first read.
 //!
-//! What must hold: at most [`AT_ONCE`] reads are on their way to the device, whatever is asked for: foreground work finds
-//! its queue short.
+//! Invariant: at most [`AT_ONCE`] reads are in flight, so that foreground I/O finds a short device queue.
 
 use std::fs::File;
 use std::io;
@@ -14,9 +12,9 @@ use tokio_uring::buf::{IoBuf, IoBufMut};
 
 use super::{AlignedBuf, Transfer};
 
-/// Reads in flight.
+/// The maximum number of background reads in flight.
 const AT_ONCE: usize = 2;
-/// Reads that may wait in line.
+/// The capacity of the queue of background reads.
 const WAITING: usize = 64;
 
 /// One read, and where its result goes.
@@ -27,16 +25,16 @@ struct Read {
     done: oneshot::Sender<Transfer>,
 }
 
-/// The thread's end of the line.
+/// The handle for sending reads to the background thread.
 #[derive(Debug, Clone)]
 pub(super) struct Stream {
     line: mpsc::Sender<Read>,
 }
 
-/// A buffer that the ring may fill: its memory does not move with it.
+/// A buffer that tokio-uring may fill. Moving it does not move its memory.
 struct Owned(AlignedBuf);
 
-// SAFETY: the bytes lie on the heap, at one place until the buffer is dropped, and are initialised from the start.
+// SAFETY: the bytes are on the heap, keep their address until the buffer is dropped, and are always initialised.
 unsafe impl IoBuf for Owned {
     fn stable_ptr(&self) -> *const u8 {
         self.0.as_ptr()
@@ -61,14 +59,14 @@ unsafe impl IoBufMut for Owned {
 }
 
 impl Stream {
-    /// Starts the thread. Fails where the kernel gives no ring.
+    /// Starts the thread. Fails if io_uring is unavailable.
     pub(super) fn start() -> io::Result<Stream> {
         let (line, reads) = mpsc::channel(WAITING);
         let (tell, started) = std::sync::mpsc::channel();
         std::thread::Builder::new().name("background-io".into()).spawn(move || {
             match tokio_uring::Runtime::new(&tokio_uring::builder()) {
                 Ok(runtime) => {
-                    // The receiver is gone when the node is; then the line is closed, too.
+                    // The send fails only if the node has stopped, and then the read queue is closed too.
                     let _ = tell.send(Ok(()));
                     runtime.block_on(serve(reads));
                 }
@@ -81,7 +79,7 @@ impl Stream {
         Ok(Stream { line })
     }
 
-    /// Fills the buffer; an error with the buffer when the thread is gone.
+    /// Fills the buffer on the background thread. Fails if that thread has exited.
     pub(super) async fn read(&self, file: Arc<File>, offset: u64, into: AlignedBuf) -> Transfer {
         let gone = || io::Error::other("the thread for background reads is gone");
         let (done, waiting) = oneshot::channel();
@@ -108,7 +106,7 @@ async fn serve(mut reads: mpsc::Receiver<Read>) {
 }
 
 async fn transfer(file: &File, offset: u64, into: AlignedBuf) -> Transfer {
-    // The runtime closes the descriptor that it is given: it gets one of its own.
+    // tokio-uring closes the descriptor that it is given, so pass it a duplicate.
     match file.try_clone() {
         Ok(own) => {
             let own = tokio_uring::fs::File::from_std(own);
@@ -136,7 +134,7 @@ mod tests {
         let file = Arc::new(File::open(&path).expect("opened"));
         let stream = match Stream::start() {
             Ok(stream) => stream,
-            // The kernel forbids rings here: the other backend's tests tell about reads.
+            // io_uring is forbidden here. The thread backend's tests cover reads.
             Err(error) => return eprintln!("skipped: {error}"),
         };
         crate::testing::block_on(async {

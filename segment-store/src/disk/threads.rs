@@ -1,5 +1,5 @@
-//! The backend for places where io_uring is forbidden, and the blocking file operations of every real backend: tokio's
-//! blocking threads.
+//! The fallback disk backend for hosts where io_uring is forbidden. It runs I/O on tokio's blocking threads, and also provides the
+//! blocking file operations of the io_uring backend.
 
 use std::io;
 use std::os::fd::AsRawFd;
@@ -10,14 +10,14 @@ use std::sync::Arc;
 use super::files::{Files, create_zeroed, release, reserve, sync_parent};
 use super::{AlignedBuf, Disk, FileId, Flush, LocalFuture, Pace, Transfer};
 
-/// See the module.
+/// A disk that runs each operation on one of tokio's blocking threads.
 #[derive(Debug)]
 pub struct ThreadDisk {
     files: Files,
 }
 
 impl ThreadDisk {
-    /// Over the folder `dir`.
+    /// Opens the data folder `dir`.
     pub fn open(dir: &Path) -> io::Result<ThreadDisk> {
         std::fs::metadata(dir)?;
         Ok(ThreadDisk { files: Files::new(dir) })
@@ -63,7 +63,7 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send
     tokio::task::spawn_blocking(work).await.map_err(io::Error::other)?
 }
 
-/// Writes durably, by one system call unless the system takes fewer bytes.
+/// Writes with `RWF_DSYNC`, in one system call unless the write is short.
 fn write_dsync(file: &std::fs::File, mut bytes: &[u8], mut offset: u64) -> io::Result<()> {
     while !bytes.is_empty() {
         let part = libc::iovec { iov_base: bytes.as_ptr().cast_mut().cast(), iov_len: bytes.len() };

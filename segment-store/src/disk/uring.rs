@@ -1,8 +1,8 @@
-//! The io_uring backend: transfers of the node's one thread, without a hand-over to another.
+//! The io_uring disk backend, which performs I/O from the node's thread without handing it to another thread.
 //!
-//! Submitting is one system call; completions make the ring's descriptor readable, which wakes the runtime's epoll like
-//! a socket does, and are then taken from shared memory. File operations that io_uring would hand to kernel threads
-//! anyway, and that are rare (create, rename, delete), go through [`ThreadDisk`].
+//! Submitting takes one system call. Completions make the ring's descriptor readable, which wakes the runtime's epoll as a socket
+//! does, and are then read from shared memory. Rare file operations that io_uring would hand to kernel threads anyway (create,
+//! rename, delete) go through [`ThreadDisk`].
 
 use std::cell::OnceCell;
 use std::io;
@@ -33,17 +33,17 @@ impl AsRawFd for RingFd {
     }
 }
 
-/// See the module.
+/// A disk that reads and writes through io_uring.
 pub struct UringDisk {
     files: ThreadDisk,
     ring: Rc<Ring>,
     driver: tokio::task::JoinHandle<()>,
-    /// Started by the first background read; `None` where that failed.
+    /// The background read thread, started on first use. `None` if it failed to start.
     stream: OnceCell<Option<Stream>>,
 }
 
 impl UringDisk {
-    /// Over the folder `dir`. Needs a tokio `LocalSet` around it: completions are taken by a task of its own.
+    /// Opens the data folder `dir`. Must run inside a tokio `LocalSet`, because it spawns a local task to process completions.
     pub fn open(dir: &Path) -> io::Result<Rc<UringDisk>> {
         let files = ThreadDisk::open(dir)?;
         let ring = Rc::new(Ring::new()?);
@@ -55,7 +55,7 @@ impl UringDisk {
         Ok(Rc::new(UringDisk { files, ring, driver, stream: OnceCell::new() }))
     }
 
-    /// Moves the whole buffer, by as many operations as that takes. `entries` makes one, given its place in the file.
+    /// Transfers the whole buffer, in as many operations as needed. `entries` builds the operation for a given file offset.
     fn transfer<'a>(
         &'a self,
         file: FileId,
@@ -87,7 +87,7 @@ impl UringDisk {
                 if done + moved == len {
                     return (Ok(()), buffer);
                 }
-                // Direct I/O goes on at a whole block.
+                // After a short transfer, direct I/O must resume at a block boundary.
                 let blocks = align_down(moved as u64) as usize;
                 if blocks == 0 {
                     return (Err(short(done + moved, len)), buffer);
@@ -98,13 +98,13 @@ impl UringDisk {
     }
 }
 
-/// Takes completions, and hands over what is queued, until the ring fails.
+/// Processes completions and submits queued entries until the ring fails.
 async fn drive(ready: AsyncFd<RingFd>) {
     let ring = &ready.get_ref().ring;
     loop {
         tokio::select! {
             guard = ready.readable() => match guard {
-                // Cleared first: a completion that arrives while others are taken wakes this again.
+                // Clear readiness first, so that a completion that arrives during processing wakes this task again.
                 Ok(mut guard) => guard.clear_ready(),
                 Err(_) => return,
             },
@@ -114,12 +114,12 @@ async fn drive(ready: AsyncFd<RingFd>) {
         match ring.enter_for_queued() {
             Ok(true) => {}
             Ok(false) => {
-                // With nothing in flight no completion would wake this again.
+                // Schedule a retry, because with nothing in flight no completion would wake this task.
                 tokio::time::sleep(RETRY).await;
                 ring.queued.notify_one();
             }
             Err(error) => {
-                tracing::error!(%error, "the ring takes no more operations");
+                tracing::error!(%error, "io_uring submission failed; pending disk operations are aborted");
                 ring.abandon();
                 return;
             }
@@ -144,12 +144,12 @@ fn write(to: &Subject, offset: u64, flags: i32) -> squeue::Entry {
 }
 
 fn short(moved: usize, len: usize) -> io::Error {
-    let what = format!("the device moved {moved} of {len} bytes");
+    let what = format!("short read or write: {moved} of {len} bytes transferred");
     io::Error::new(io::ErrorKind::UnexpectedEof, what)
 }
 
 fn ring_is_gone() -> io::Error {
-    io::Error::other("the ring is gone")
+    io::Error::other("io_uring has shut down")
 }
 
 impl Disk for UringDisk {
@@ -245,7 +245,7 @@ impl Disk for UringDisk {
         let stream = self.stream.get_or_init(|| {
             let started = Stream::start().inspect_err(|error| {
                 METRICS.error("background_ring");
-                tracing::warn!(%error, "no ring for background reads; they go through a pool of threads");
+                tracing::warn!(%error, "cannot create an io_uring for background reads; using a thread pool instead");
             });
             started.ok()
         });
@@ -256,7 +256,7 @@ impl Disk for UringDisk {
     }
 
     fn reap(&self) -> bool {
-        // An error of the ring is met by its driver, too, and reported there.
+        // The driver task encounters the same error and reports it.
         let _ = self.ring.enter_for_queued();
         self.ring.complete()
     }
@@ -279,7 +279,7 @@ mod tests {
     use super::*;
     use crate::testing::block_on;
 
-    /// A disk with a file of `bytes`, unless the kernel forbids rings here.
+    /// Creates a disk with one file of `bytes` bytes. Returns `None` if io_uring is forbidden.
     async fn disk(dir: &Path, bytes: u64) -> Option<(Rc<UringDisk>, FileId)> {
         let disk = match UringDisk::open(dir) {
             Ok(disk) => disk,

@@ -1,5 +1,5 @@
-//! The load is recorded once; then the machine crashes at a point of the trace, in one of several ways, and the node opens
-//! from what is left. By default every few points; with `SEXTANT_CRASH_POINTS=all` every one.
+//! Crash tests. The workload's disk trace is recorded once. A crash is then simulated at points of the trace, in several modes,
+//! and the node recovers from what is left. By default the points are sampled, and `SEXTANT_CRASH_POINTS=all` tests every one.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -10,35 +10,35 @@ use crate::disk::memory::trace::{Fate, Operation, Platter};
 use crate::disk::memory::{Image, MemoryDisk};
 use crate::testing::{block_on, encrypted};
 
-/// Points that the ordinary run takes at least, each in every way.
+/// The minimum number of crash points in a default run. Each is tested in every crash mode.
 const POINTS: usize = 60;
 
-/// A way to crash.
+/// A crash mode: how much unflushed data survives.
 #[derive(Debug, Clone, Copy)]
 struct Way {
     sector: usize,
-    /// Out of 8 writes that were not flushed, so many are kept whole.
+    /// How many of every 8 unflushed writes survive completely.
     kept: u64,
-    /// Out of 8 sectors of a torn write, so many got there.
+    /// How many of every 8 sectors of a torn write reach the disk.
     sectors: u64,
 }
 
-/// Besides being killed: then the system has what it was given, and finishes it.
+/// The machine crash modes. A process kill, after which the kernel completes submitted writes, is tested in addition.
 const WAYS: [Way; 5] = [
-    // The power goes, and nothing was written by itself.
+    // Power loss before any unflushed data was written back.
     Way { sector: 512, kept: 0, sectors: 0 },
-    // All was written by itself but for what was under way.
+    // Everything was written back except the write in progress.
     Way { sector: 512, kept: 8, sectors: 0 },
     Way { sector: 512, kept: 4, sectors: 4 },
     Way { sector: 4096, kept: 4, sectors: 4 },
     Way { sector: 512, kept: 2, sectors: 6 },
 ];
 
-/// A way, and the draws in it.
+/// A crash mode and the state of its random number generator.
 struct Drawn(Way, u64);
 
 impl Drawn {
-    /// True `of` times out of 8.
+    /// Returns true with probability `of`/8.
     fn draw(&mut self, of: u64) -> bool {
         self.1 ^= self.1 << 13;
         self.1 ^= self.1 >> 7;
@@ -65,10 +65,10 @@ impl Fate for Drawn {
     }
 }
 
-/// A name, and which operations it is for.
+/// The name of an operation kind, and a predicate that matches it.
 type Kind = (&'static str, fn(&Operation) -> bool);
 
-/// What can be done to a disk.
+/// The kinds of disk operation that the workload must exercise.
 const KINDS: [Kind; 8] = [
     ("create", |o| matches!(o, Operation::Create { .. })),
     ("extend", |o| matches!(o, Operation::Extend { .. })),

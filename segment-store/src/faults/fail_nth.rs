@@ -1,6 +1,6 @@
-//! The n-th operation of the disk fails, for every n. A failed write, flush or change of a file stops the node with an
-//! error that names the file; a failed read is an error to whoever asked, never wrong data. From the disk that is left,
-//! with and without what was not flushed, the node opens and has all that it acknowledged.
+//! Tests that fail the n-th disk operation, for every n. A failed write, flush or file change must stop the node with an error
+//! that names the file. A failed read must return an error to the requester, never wrong data. The node must then recover
+//! everything that it acknowledged, whether or not unflushed writes survive.
 
 use std::rc::Rc;
 
@@ -18,7 +18,7 @@ fn names_the_file(error: &NodeError) -> bool {
     typed && names.iter().any(|name| said.contains(name))
 }
 
-/// The disk that is left, with all that was written, and with what was flushed alone.
+/// Returns two states of the disk: with all writes, and with only the flushed ones.
 fn survivors(disk: &MemoryDisk, start: &Image) -> [Platter; 2] {
     let mut platter = Platter::new(start.clone());
     disk.take_seen().iter().for_each(|operation| platter.done(operation));
@@ -27,7 +27,7 @@ fn survivors(disk: &MemoryDisk, start: &Image) -> [Platter; 2] {
     [platter, flushed]
 }
 
-/// Runs the load, the `n`-th operation failing.
+/// Runs the workload with the `n`-th disk operation failing.
 async fn run_failing(n: u64) -> (Rc<MemoryDisk>, Load, Result<(), NodeError>) {
     let disk = Rc::new(MemoryDisk::default());
     disk.fail_nth(n);
@@ -53,7 +53,7 @@ fn a_run_survives_the_failure_of_any_operation() {
             let (disk, load, ended) = run_failing(n).await;
             assert!(disk.has_failed(), "{what}: every run is the same up to its failure");
             match ended {
-                // Whoever asked heard of it; nobody needs to stop.
+                // A failed read is reported to the requester and does not stop the node.
                 Ok(()) => assert_eq!(kind, "read", "{what} failed, and the node went on"),
                 Err(error) => assert!(kind != "read" && names_the_file(&error), "{what}: {error}"),
             }

@@ -1,5 +1,5 @@
-//! The load: appends, the log's files filled, freed and used again, an opening with a truncation, rounds of the background
-//! with page images, a page store that grows, checkpoints and moved batches; and what it knows to be acknowledged.
+//! The workload for the disk fault tests, with a record of what was acknowledged. It covers appends, recycling of log files, a
+//! volume open with truncation, page materialization, page store growth, checkpoints and relocated batches.
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -13,21 +13,20 @@ use crate::disk::memory::MemoryDisk;
 use crate::node::{Node, NodeOptions};
 use crate::testing::{Clock, SEGMENT, Writer, append, create, epochs, open_with, submit};
 
-/// Pages that are written again and again, and a last one that never is.
+/// Pages that are written repeatedly, except the last, which is never written.
 pub(super) const PAGES: Range<u64> = 0..9;
-/// Pages that are written once: more than the page store has room for when it is made, and in another block of the page
-/// map.
+/// Pages that are written once. They exceed the page store's initial size and fall in a second page map block.
 pub(super) const ONCE: Range<u64> = 1000..1128;
-/// Batches that write them.
+/// The batches that write the `ONCE` pages.
 const MANY_PAGES: Range<u64> = 5..7;
-/// Batches during which a reader holds its read point: what lies above it is moved on when the log is freed.
+/// The batches during which a reader holds its read point, so that later records are relocated when the log is freed.
 const HELD_BACK: Range<u64> = 12..22;
-/// Batches during which the background does nothing.
+/// The batches during which no background work runs.
 const LEFT_ALONE: Range<u64> = 29..41;
-/// Between two rounds of the background: long enough for it to try again what it could not do.
+/// The time between two rounds of background work, long enough for failed work to be retried.
 const PAUSE: Duration = Duration::from_secs(10);
 
-/// Log files of three groups and room for two of them; one block of the page map in memory.
+/// Returns tiny limits: log files of three write groups, a budget of two files, and one cached page map block.
 fn options() -> NodeOptions {
     NodeOptions {
         log_file_bytes: 16 << 10,
@@ -39,7 +38,7 @@ fn options() -> NodeOptions {
     }
 }
 
-/// What was acknowledged when the disk had seen so many changes.
+/// The state that had been acknowledged after `operations` disk changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Acknowledged {
     pub(super) operations: usize,
@@ -48,10 +47,10 @@ pub(super) struct Acknowledged {
     pub(super) truncations: usize,
 }
 
-/// What was acknowledged at a moment, and what was on its way.
+/// The acknowledged state at some moment, and the state that the request in flight would produce.
 pub(super) type Moment = (Acknowledged, Option<Acknowledged>);
 
-/// The load, and what it knows.
+/// The test workload and its model of the expected state.
 pub(super) struct Load {
     disk: Rc<MemoryDisk>,
     clock: Clock,
@@ -60,9 +59,9 @@ pub(super) struct Load {
     pub(super) before: Option<Writer>,
     /// Last LSNs of the batches so far.
     points: Vec<Lsn>,
-    /// In the order in which it happened; the first is what holds before anything.
+    /// The acknowledged states in order, starting with the initial state.
     acknowledged: Vec<Acknowledged>,
-    /// What the request under way would make of it.
+    /// The state that the request in flight would produce.
     sent: Option<Acknowledged>,
     /// Page reads that came back with an error.
     pub(super) refused_reads: usize,
@@ -73,7 +72,7 @@ pub(super) async fn open(disk: &Rc<MemoryDisk>, clock: &Clock) -> Result<Rc<Node
     open_with(disk.clone(), clock, options()).await
 }
 
-/// A round of the background, and whatever it puts in line for the log.
+/// Runs one round of background work, and writes the log entries that it queues.
 pub(super) async fn background(node: &Rc<Node>, clock: &Clock) -> Result<(), NodeError> {
     clock.pass(PAUSE);
     let write_on = async {
@@ -89,7 +88,7 @@ pub(super) async fn background(node: &Rc<Node>, clock: &Clock) -> Result<(), Nod
     }
 }
 
-/// True when the page was served, and then it is the model's.
+/// Reads a page and asserts that it matches the model. Returns false if the read reported damage.
 pub(super) async fn read(node: &Rc<Node>, number: u64, point: Lsn, model: &Writer) -> bool {
     let _pin = node.pages.pins.pin();
     let (plan, point) = {
@@ -134,7 +133,7 @@ impl Load {
         }
     }
 
-    /// Everything, on a new node, until something fails.
+    /// Runs the whole workload on a new node, stopping at the first error.
     pub(super) async fn run(&mut self) -> Result<(), NodeError> {
         let clock = self.clock.clone();
         let node = open(&self.disk, &clock).await?;
@@ -148,7 +147,7 @@ impl Load {
                 background(&node, &clock).await?;
             }
             if n == LEFT_ALONE.end {
-                // The log shrinks, and gives files back.
+                // Let the log shrink and delete files.
                 for _ in 0..5 {
                     background(&node, &clock).await?;
                 }
@@ -164,7 +163,7 @@ impl Load {
         self.acknowledged[self.acknowledged.len() - 1]
     }
 
-    /// What will be acknowledged with this SCL, all else as it is.
+    /// Returns the last acknowledged state with this SCL and the writer's epoch.
     fn then(&self, scl: Lsn) -> Acknowledged {
         Acknowledged { scl, epoch: self.writer.epoch, ..self.last() }
     }
@@ -192,7 +191,7 @@ impl Load {
         Ok(())
     }
 
-    /// Another opening, which did not count the last batch.
+    /// Reopens the volume with a truncation range that voids the last batch.
     async fn truncate(&mut self, node: &Rc<Node>) -> Result<(), NodeError> {
         self.before = Some(self.writer.clone());
         let scl = self.writer.last;
@@ -213,7 +212,7 @@ impl Load {
         }
     }
 
-    /// What held when the disk had seen `operations` changes, and what was on its way then.
+    /// Returns the acknowledged and in-flight states after `operations` disk changes.
     pub(super) fn at(&self, operations: usize) -> Moment {
         let next = self.acknowledged.iter().position(|then| then.operations > operations);
         match next {

@@ -1,13 +1,13 @@
-//! One load over everything that a node does with its disk, run under failures of its n-th operation ([`fail_nth`]) and
-//! under crashes at every point of its trace ([`crash_points`]). Time passes only where the load says so: every run is
-//! the same up to what is done to it.
+//! Disk fault tests. One workload covers everything that a node does with its disk, and runs with its n-th operation failing
+//! ([`fail_nth`]) and with crashes at every point of its trace ([`crash_points`]). The workload controls the clock, so all runs
+//! are identical up to the injected fault.
 
 mod crash_points;
 mod fail_nth;
 mod load;
 mod recovered;
 
-/// True when every point is asked for; else a test takes some, spread over all.
+/// Whether `SEXTANT_CRASH_POINTS=all` is set. Otherwise tests sample the crash points.
 fn every_point() -> bool {
     std::env::var("SEXTANT_CRASH_POINTS").is_ok_and(|which| which == "all")
 }

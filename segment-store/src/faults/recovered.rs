@@ -1,4 +1,4 @@
-//! What must hold of a node that starts from what a failure or a crash left.
+//! Checks of a node that has recovered from a disk failure or crash.
 
 use std::rc::Rc;
 
@@ -12,10 +12,10 @@ use crate::disk::memory::trace::{Gone, Platter};
 use crate::node::Node;
 use crate::testing::{Clock, SEGMENT, Writer, epochs, submit};
 
-/// A segment that comes after the start.
+/// A segment that is created after recovery.
 const OTHER: SegmentId = SegmentId { volume: VolumeId(8), pg: PgId(0) };
 
-/// Takes more log, so that what was torn is written over, and does its background work.
+/// Appends more log, which overwrites any torn tail, and runs background work.
 async fn go_on(node: &Rc<Node>, clock: &Clock) -> Result<Writer, NodeError> {
     let mut writer = Writer::of(OTHER, 1);
     let create = Request::CreateSegment { segment: OTHER, epochs: epochs(1), kind: SegmentKind::Full };
@@ -28,8 +28,8 @@ async fn go_on(node: &Rc<Node>, clock: &Clock) -> Result<Writer, NodeError> {
 }
 
 impl Load {
-    /// The node starts, has what was acknowledged, perhaps what was on its way, and nothing else. It goes on; then the power
-    /// fails, and the next start has all that again: what was found once is flushed, whoever wrote it.
+    /// Asserts that the node recovers exactly the acknowledged state, possibly with the request in flight. The node then does more
+    /// work and loses power, and must recover the same state again: recovery has to flush whatever it finds.
     pub(super) async fn recovers(&self, mut left: Platter, moment: Moment, what: &str) {
         let failed = |error: NodeError| -> ! { panic!("{what}: {error}") };
         let clock = Clock::default();
@@ -49,7 +49,7 @@ impl Load {
         }
     }
 
-    /// Says what of it was found.
+    /// Verifies the recovered node and returns which of the two possible states it has.
     async fn check(&self, node: &Rc<Node>, (held, coming): Moment, what: &str) -> Acknowledged {
         node.segments.borrow().check_invariants();
         let state = node.segments.borrow().segments().get(&SEGMENT).map(|slot| slot.segment.state());

@@ -1,8 +1,8 @@
-//! Rebuilds a block of the page map that went bad while it was not in memory, so that it is no longer known which images its pages
-//! have. A peer sends images of all of them, and a new block names these. The old images' slots are free at the next start.
+//! Rebuilds a page map block that is corrupt on disk and not cached, so that the images of its pages can no longer be located. A
+//! peer sends images of all those pages, and a new block refers to them. The old images' slots are freed at the next startup.
 //!
-//! What must hold: an image that comes has every record that is not pending here. Such records lie at or below
-//! [`Segment::last_collected`], so that is the point which the peer is asked for.
+//! Invariant: each received image contains every record that is not pending locally. Such records are at or below
+//! [`Segment::last_collected`], so that LSN is requested as the copy point.
 //!
 //! [`Segment::last_collected`]: crate::core::Segment::last_collected
 
@@ -15,10 +15,10 @@ use super::{Failed, Health, copy, wrong};
 use crate::core::{BLOCK_PAGES, MapBlock, PageBase};
 use crate::metrics::METRICS;
 
-/// Page images asked for at a time.
+/// Bytes of page images per request.
 const PART_BYTES: u32 = 1 << 20;
 
-/// Puts a new block in the place of a lost one, with the help of the first peer that can.
+/// Rebuilds the lost block from the first peer that can supply its pages.
 pub(super) async fn rebuild_block(
     health: &Rc<Health>,
     segment: SegmentId,
@@ -26,7 +26,7 @@ pub(super) async fn rebuild_block(
 ) -> Result<(), Failed> {
     let first = PageId(lost.number.saturating_mul(BLOCK_PAGES));
     if health.pages.load_block_of(segment, first).await.is_ok() {
-        // The device gave it at the second try.
+        // The block was readable on the second attempt.
         return Ok(());
     }
     let key = (segment, lost.number);
@@ -40,7 +40,7 @@ pub(super) async fn rebuild_block(
 }
 
 async fn rebuild_from_peers(health: &Rc<Health>, segment: SegmentId, lost: MapBlock) -> Result<(), Failed> {
-    let mut failed = Failed::Own(SegmentError::Damaged { what: "there is no peer to ask".into() });
+    let mut failed = Failed::Own(SegmentError::Damaged { what: "no peer is available to repair from".into() });
     for peer in health.full_in_turn(segment) {
         let mut images = Vec::new();
         let got = fetch_images(health, segment, lost, peer, &mut images).await;
@@ -55,7 +55,7 @@ async fn rebuild_from_peers(health: &Rc<Health>, segment: SegmentId, lost: MapBl
         let slots = images.into_iter().map(|(_, base)| base.slot);
         health.pages.release(slots);
         match got {
-            // Another task was faster.
+            // Another task has already restored the block.
             Ok(()) => return Ok(()),
             Err(error) => failed = error,
         }
@@ -63,7 +63,7 @@ async fn rebuild_from_peers(health: &Rc<Health>, segment: SegmentId, lost: MapBl
     Err(failed)
 }
 
-/// Writes the peer's image of every page of the block that was ever written.
+/// Fetches the peer's image of every existing page of the block and writes it to the page store.
 async fn fetch_images(
     health: &Rc<Health>,
     segment: SegmentId,
@@ -79,7 +79,7 @@ async fn fetch_images(
         let (came, pages) =
             copy::request_images(health, peer, (segment, epochs), (at, from), PART_BYTES).await?;
         if came.point != at {
-            return Err(wrong(peer, "a copy as of another point"));
+            return Err(wrong(peer, "page images for a different LSN than requested"));
         }
         copy::learn_points(health, segment, &came);
         for (number, image) in pages.into_iter().filter(|(number, _)| number.0 < end) {
@@ -99,7 +99,7 @@ async fn fetch_images(
     Ok(())
 }
 
-/// Under which epochs, and as of which LSN, images are asked for.
+/// Returns the epochs and the copy point for requesting images.
 fn copy_point(health: &Health, segment: SegmentId) -> Result<(Epochs, Lsn), Failed> {
     let store = health.segments.borrow();
     let slot = store.segments().get(&segment).ok_or(SegmentError::UnknownSegment { segment })?;

@@ -1,4 +1,4 @@
-//! Pages from a peer: for a whole segment whose log is gone everywhere, part by part.
+//! Copies all pages of a segment from a peer, in parts, when no peer still has the log that the segment needs.
 
 use std::rc::Rc;
 
@@ -11,21 +11,21 @@ use crate::core::{Copied, Copying, LogAddress};
 use crate::disk::{LocalFuture, join_all};
 use crate::metrics::METRICS;
 
-/// Page images asked for at a time.
+/// Bytes of page images per request.
 const PART_BYTES: u32 = 1 << 20;
-/// Images written at once.
+/// The number of images written concurrently.
 const INSTALLED_AT_ONCE: usize = 32;
-/// Progress is made durable this often: what a crash makes us copy again.
+/// Progress is made durable after this many bytes, which bounds what is copied again after a crash.
 const RECORD_BYTES: usize = 64 << 20;
 
-/// How far a copy has come since its progress was last made durable.
+/// The progress of a page copy since it was last made durable.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Progress {
     copying: Copying,
     bytes: usize,
 }
 
-/// Where the copy really is, ahead of what is durable of it.
+/// Returns `mine` with the page copy's in-memory progress, which may be ahead of its durable progress.
 pub(super) fn with_progress(health: &Health, segment: SegmentId, mine: Standing) -> Standing {
     let copies = health.copies.borrow();
     let ahead =
@@ -33,7 +33,7 @@ pub(super) fn with_progress(health: &Health, segment: SegmentId, mine: Standing)
     Standing { copying: ahead.map(|(_, ahead)| ahead.copying).or(mine.copying), ..mine }
 }
 
-/// Copies one part of the pages; the bytes that came.
+/// Copies one part of the pages and returns the number of bytes received.
 pub(super) async fn copy_part(
     health: &Rc<Health>,
     segment: SegmentId,
@@ -44,13 +44,13 @@ pub(super) async fn copy_part(
     let born = health.birth(segment)?;
     let (came, images) = request_images(health, peer, (segment, epochs), (at, from), PART_BYTES).await?;
     if at == Lsn::ZERO {
-        tracing::info!(?segment, point = %came.point, %peer, "no peer's log reaches back: copying pages");
+        tracing::info!(?segment, point = %came.point, %peer, "no peer retains the missing log; copying pages instead");
         METRICS.copies_begun.inc();
         health.copies.borrow_mut().remove(&segment);
-        // From here on nothing is served: pages are about to be newer than the chain tells.
+        // From now on the segment serves no reads, because its pages will be newer than its SCL.
         record_progress(health, (segment, born), &came, Some(PageId(0))).await?;
     } else if came.point != at {
-        return Err(wrong(peer, "a copy as of another point"));
+        return Err(wrong(peer, "page images for a different LSN than requested"));
     }
     let bytes = came.images.len();
     install_images(health, segment, &came, images).await?;
@@ -64,7 +64,7 @@ pub(super) async fn copy_part(
         progress.bytes
     };
     if came.next.is_none() || done >= RECORD_BYTES {
-        // What the record speaks of must be found again after a crash.
+        // Checkpoint first: the images that the progress entry covers must survive a crash.
         if !health.materializer.checkpointer.request_and_wait().await {
             return Err(Failed::NoSpace);
         }
@@ -78,7 +78,7 @@ pub(super) async fn copy_part(
     Ok(bytes)
 }
 
-/// Has a peer send images with every record at or below `at`, from one page on.
+/// Requests from a peer the page images starting at page `from`, with every record at or below `at`.
 pub(super) async fn request_images(
     health: &Health,
     peer: NodeId,
@@ -104,7 +104,7 @@ async fn record_progress(
     health.record_copied(copy, Copied { point, vdl, pgmrpl, next }).await
 }
 
-/// The pages of a part, if it is what was asked for: whole images, in order, none newer than the sender says.
+/// Validates a reply and returns its pages. The images must be intact, in page order, and no newer than the sender's PGMRPL.
 fn verify_images(came: &PagesReply, from: PageId) -> Result<Vec<(PageId, Page)>, String> {
     let mut expected = from;
     let mut pages = Vec::with_capacity(came.images.len() / PAGE_SIZE);
@@ -121,19 +121,19 @@ fn verify_images(came: &PagesReply, from: PageId) -> Result<Vec<(PageId, Page)>,
         pages.push((number, image));
     }
     if came.point > came.pgmrpl || came.next.is_some_and(|next| next < expected || next <= from) {
-        return Err("a copy as of a point that may still change, or that goes backwards".into());
+        return Err("a copy point above its PGMRPL, or a next page that does not advance".into());
     }
     Ok(pages)
 }
 
-/// Takes what the sender knows of the volume, before any of its images is put in place.
+/// Adopts the sender's VDL and PGMRPL. Must be called before any of its images is installed.
 pub(super) fn learn_points(health: &Health, segment: SegmentId, came: &PagesReply) {
     if let Some(slot) = health.segments.borrow_mut().segment_mut(segment) {
         slot.segment.learn(came.vdl, came.pgmrpl);
     }
 }
 
-/// Puts images in place. Behind this, nothing below the sender's PGMRPL is read here: a page may be as new.
+/// Installs a peer's images. Afterwards the segment rejects reads below the sender's PGMRPL, because a page may be that new.
 pub(super) async fn install_images(
     health: &Health,
     segment: SegmentId,

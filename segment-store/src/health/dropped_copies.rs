@@ -1,14 +1,14 @@
-//! Drops copies that are no longer needed and frees their space: on a node that was replaced, or whose replacement was taken back,
-//! and everywhere once the volume was dropped.
+//! Drops segments that are no longer needed and frees their space. This happens on a node that was replaced or whose role as a
+//! replacement was cancelled, and on all nodes when a volume is dropped.
 //!
-//! What must hold:
-//! - a copy is dropped only when the metadata service has named the members under an epoch that is not below the one that
-//!   the copy goes by, and this node is none of them; that epoch never comes back, so no quorum counts the copy. Or when
-//!   it has said in so many words that the volume was dropped: that it does not name a volume says nothing;
-//! - a member's kind, full or tail, never changes. So a copy of another kind than this node's seat was not made for that seat,
-//!   but by a request of a writer long superseded that came late, and stands in its way: it is dropped, too;
-//! - this node says that a copy is gone only when it has none. Should it become a member again, it is as a new one, under a
-//!   higher epoch and with a new copy.
+//! Invariants:
+//! - A segment is dropped if the metadata service lists members that exclude this node, under an epoch at least as high as the
+//!   segment's own. Epochs never go back, so no quorum counts this copy. It is also dropped if the service explicitly reports the
+//!   volume as dropped. A volume that is merely not listed is left alone.
+//! - A member's kind, full or tail, never changes. A segment whose kind differs from this node's assignment was created by a
+//!   delayed request of a superseded writer. It blocks the correct segment, so it is dropped too.
+//! - The node reports a copy as gone only when it has none. If it becomes a member again, it does so under a higher epoch and with
+//!   a new copy.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -19,12 +19,12 @@ use sextant_redo::{SegmentId, VolumeId};
 use super::Health;
 use crate::metrics::METRICS;
 
-/// Between two looks.
+/// The interval between checks.
 const LOOK: Duration = Duration::from_secs(1);
-/// A node with more segments than this looks at them in turns.
+/// The maximum number of segments per check. A node with more checks them round-robin.
 const SEGMENTS_A_LOOK: usize = 1024;
 
-/// Looks until the node fails.
+/// Drops obsolete segments periodically until the node fails.
 pub(super) async fn run(health: Rc<Health>) {
     let mut after = None;
     while !health.context.has_failed() {
@@ -44,7 +44,7 @@ pub(super) async fn run(health: Rc<Health>) {
     }
 }
 
-/// Why no quorum counts the copy any more, if it is so.
+/// Returns the reason why the segment no longer counts toward any quorum, if that is the case.
 fn why_obsolete(health: &Health, segment: SegmentId) -> Option<&'static str> {
     let store = health.segments.borrow();
     let (copy, told) = (&store.segments().get(&segment)?.segment, health.peers.members(segment)?);
@@ -52,9 +52,9 @@ fn why_obsolete(health: &Health, segment: SegmentId) -> Option<&'static str> {
     if told.epoch < copy.door().membership {
         None
     } else if !told.members.contains(&me) {
-        Some("this node is no member of the group any more")
+        Some("this node is no longer a member of the protection group")
     } else if told.full.contains(&me) != copy.kind().is_full() {
-        Some("it is of another kind than this node is to hold, made by a request that came late")
+        Some("a delayed request created it with the wrong kind (full or tail) for this node")
     } else {
         None
     }
@@ -87,7 +87,7 @@ async fn report_dropped(health: &Health) {
 async fn drop_copy(health: &Health, segment: SegmentId, why: &str) {
     let entry = health.segments.borrow_mut().drop_segment(segment);
     let Some(entry) = entry else { return };
-    // The answer is that there is no such segment any more, or no space to write that.
+    // The reply is always an error: either the segment no longer exists, or there was no space for the entry.
     let _ = health.loopback.write(entry).await;
     if health.segments.borrow().segments().contains_key(&segment) {
         return;

@@ -1,5 +1,5 @@
-//! Gossip: now and then each segment asks one of its peers for its state, and takes from it what is missing here, as
-//! [`crate::core::gossip`] decides.
+//! The gossip task: each segment periodically requests one peer's state and fetches what it is missing, as decided by
+//! [`crate::core::gossip`].
 
 use std::ops::Bound;
 use std::rc::Rc;
@@ -16,17 +16,17 @@ use crate::host;
 use crate::metrics::METRICS;
 use crate::peers::PeerError;
 
-/// Between two looks at which segments are due.
+/// The interval between checks for segments that are due to gossip.
 const TICK: Duration = Duration::from_millis(50);
-/// Segments that are looked at in one tick.
+/// The maximum number of segments checked per tick.
 const LOOKS_MAX: usize = 128;
-/// Segments that talk at once.
+/// The maximum number of segments that gossip concurrently.
 const TALKS_MAX: usize = 8;
-/// Steps of one talk: then another segment may have its turn.
+/// The maximum number of steps in one exchange with a peer, after which the segment yields to others.
 const STEPS_MAX: usize = 64;
-/// Log asked for at a time.
+/// Bytes of log per request.
 const FETCH_BYTES: u32 = 1 << 20;
-/// How long a talk waits until fetched log is taken.
+/// How long an exchange waits for fetched log to be admitted.
 const ROOM_PATIENCE: Duration = Duration::from_secs(1);
 
 /// Gossips until the node fails.
@@ -45,7 +45,8 @@ pub(super) async fn run(health: Rc<Health>) {
     }
 }
 
-/// Segments whose time has come, from the one behind `after` on, as many as may talk. Moves `after` past those that were looked at.
+/// Returns the segments that are due to gossip, starting after `after`, up to the concurrency limit. Advances `after` past the
+/// segments checked.
 fn due_segments(health: &Health, after: &mut Option<SegmentId>) -> Vec<SegmentId> {
     let (talking, now) = (health.talking.borrow(), health.context.host.now());
     let room = TALKS_MAX.saturating_sub(talking.len());
@@ -64,7 +65,7 @@ fn due_segments(health: &Health, after: &mut Option<SegmentId>) -> Vec<SegmentId
     in_turn.map(|(id, _)| *id).inspect(|id| *after = Some(*id)).filter(is_due).take(room).collect()
 }
 
-/// One talk with one peer.
+/// Runs one gossip exchange with one peer.
 async fn gossip_with_peer(health: &Rc<Health>, segment: SegmentId) {
     let others = health.others(segment);
     let turn = health.gossip.borrow().get(&segment).map_or(0, |gossip| gossip.peer(others.len()));
@@ -80,7 +81,7 @@ async fn gossip_with_peer(health: &Rc<Health>, segment: SegmentId) {
             Ok(None) => return update(health, segment, |gossip, now| gossip.on_rest(now)),
             Err(error) => {
                 METRICS.error("gossip");
-                tracing::debug!(?segment, %error, "gossip came to nothing");
+                tracing::debug!(?segment, %error, "gossip with a peer failed");
                 return update(health, segment, |gossip, now| gossip.on_rest(now));
             }
         }
@@ -97,7 +98,7 @@ fn update(health: &Health, segment: SegmentId, change: impl FnOnce(&mut Gossip, 
     }
 }
 
-/// Compares with the peer and does one thing; says how long to pause, or `None` when there was nothing to do.
+/// Compares with the peer and performs one step. Returns how long to pause, or `None` if there was nothing to do.
 async fn sync_step(
     health: &Rc<Health>,
     segment: SegmentId,
@@ -144,14 +145,14 @@ async fn sync_step(
     Ok(Some(Health::pace(bytes, health.options.copy_rate()).saturating_sub(took)))
 }
 
-/// A peer's state, as far as it can be compared with the one here.
+/// The result of requesting a peer's state.
 pub(super) enum PeerState {
     Comparable(SegmentState),
-    /// It has higher epochs.
+    /// The peer rejected the request because it has these higher epochs.
     NewerEpochs(Epochs),
 }
 
-/// Where a peer stands.
+/// Requests a peer's state for the segment.
 pub(super) async fn peer_state(
     health: &Health,
     peer: NodeId,
@@ -160,7 +161,7 @@ pub(super) async fn peer_state(
 ) -> Result<PeerState, Failed> {
     match health.call(peer, Request::Gossip { segment, epochs }).await {
         Ok(Reply::State(state)) if state.segment == segment => Ok(PeerState::Comparable(state)),
-        Ok(_) => Err(wrong(peer, "an answer to another question")),
+        Ok(_) => Err(wrong(peer, "a reply that does not match the request")),
         Err(PeerError::Refused { error: SegmentError::Fenced { current }, .. }) => {
             Ok(PeerState::NewerEpochs(Epochs { volume: current, ..epochs }))
         }
@@ -177,8 +178,8 @@ async fn record_epochs(health: &Health, segment: SegmentId, epochs: Epochs) -> R
     Ok(())
 }
 
-/// Gets log from the peer and appends it as if it came from the writer; the bytes that came. While one part is written the next one is on
-/// its way, as far as the rate allows more than one.
+/// Fetches log from the peer and appends it as if it came from the writer. Returns the number of bytes fetched. If the rate limit
+/// allows several parts, the next is fetched while the current one is written.
 async fn fetch_log(
     health: &Rc<Health>,
     segment: SegmentId,
@@ -187,7 +188,7 @@ async fn fetch_log(
     (after, up_to): (Lsn, Lsn),
 ) -> Result<usize, Failed> {
     let part_above = |after: Lsn| async move {
-        // Where there is no room one batch is enough: it is what pages wait for, so it is taken in time.
+        // If the record index is full, fetch only one batch. Materialization is waiting for that batch, so it will be admitted.
         let max_bytes = if health.admission.takes_log(segment) { FETCH_BYTES } else { 1 };
         let part = health.log_of(peer, (segment, epochs), (after, up_to), max_bytes).await?;
         LogPart::of(part).map_err(|what| wrong(peer, what))
@@ -218,7 +219,7 @@ async fn fetch_log(
 /// Batches that a peer sent together.
 struct LogPart {
     batches: Vec<Bytes>,
-    /// Their last record.
+    /// The LSN of the last record in the batches.
     last: Lsn,
     bytes: usize,
 }
@@ -243,13 +244,13 @@ async fn append_log(
     let appends = part.batches.into_iter().map(|batch| -> LocalFuture<'_, _> {
         Box::pin(health.loopback.ask(Request::Append(Append { segment, epochs, batch })))
     });
-    // Others have a turn where it waits for long; what waits is not lost.
+    // Stop waiting after a timeout so that other segments can gossip. The delayed appends stay queued.
     let appended = host::timeout(&*health.context.host, ROOM_PATIENCE, join_all(appends.collect())).await;
     appended.ok_or(Failed::NoRoom)?.into_iter().try_for_each(|appended| appended.map(|_| ()))?;
     Ok(())
 }
 
-/// Takes the next batch off log that a peer sent; its checksums are looked at where it is admitted.
+/// Splits the next batch off the log that a peer sent. Its checksums are verified later, on admission.
 pub(super) fn take_batch(batches: &mut Bytes) -> Result<Option<(BatchHeader, Bytes)>, String> {
     if batches.is_empty() {
         return Ok(None);

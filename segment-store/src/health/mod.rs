@@ -1,17 +1,17 @@
-//! A copy stays whole by itself, with the help of its peers and without any writer.
+//! Self-healing: each segment catches up and repairs itself from its peers, without a writer.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`gossip`] | asks peers where they stand and takes from them what is missing: epochs, lists, log |
-//! | [`copy`] | page images from a peer, where no peer's log reaches back |
-//! | [`scrub`] | reads everything again now and then, in search of damage |
-//! | [`repair`] | in place of what is damaged, the same from a peer |
-//! | [`tail`] | a tail gives up log that every full segment has, or begins behind it |
-//! | [`dropped_copies`] | a copy that is no member of its group any more, or whose volume was dropped, goes |
-//! | [`blocks`] | a block of the page map that is lost, with images of all its pages from a peer |
+//! | [`gossip`] | compares state with peers and fetches missing epochs, truncation lists and log |
+//! | [`copy`] | copies page images from a peer when no peer retains the missing log |
+//! | [`scrub`] | periodically rereads all data to detect corruption |
+//! | [`repair`] | replaces corrupt pages and log with a peer's copy |
+//! | [`tail`] | lets a tail segment discard or skip log that every full segment has |
+//! | [`dropped_copies`] | drops segments that have left their group or whose volume was dropped |
+//! | [`blocks`] | rebuilds a lost page map block from a peer's images of its pages |
 //!
-//! What is decided is in [`crate::core::gossip`], [`crate::core::copying`] and [`crate::core::tail`]. Everything here is background: bounded in
-//! bytes a second, and never in the way of an append.
+//! The decision logic is in [`crate::core::gossip`], [`crate::core::copying`] and [`crate::core::tail`]. All of this is
+//! rate-limited background work that never blocks an append.
 
 mod blocks;
 mod copy;
@@ -46,21 +46,21 @@ use crate::peers::{Loopback, PeerError, Peers};
 
 pub(crate) use repair::RepairRequests;
 
-/// Bytes taken from a peer in one go at most: then its state is looked at again.
+/// The maximum bytes fetched from a peer before its state is checked again.
 const BURST_MAX: usize = 16 << 20;
 
-/// How much of the device and the network this may use.
+/// Rate limits for catch-up from peers and for scrubbing.
 #[derive(Debug, Clone, Copy)]
 pub struct HealthOptions {
-    /// Bytes a second that are taken from peers for one segment.
+    /// Bytes per second that one segment may fetch from peers.
     pub copy_bytes_per_s: u64,
-    /// Most bytes a second that scrubbing reads.
+    /// The maximum read rate of scrubbing, in bytes per second.
     pub scrub_bytes_per_s: u64,
-    /// Everything is read once in this time, if the rate above allows.
+    /// The target duration of one scrub pass, if `scrub_bytes_per_s` allows.
     pub scrub_period: Duration,
 }
 
-/// Rates that were set since the process started, in place of those in [`HealthOptions`]; 0: none was.
+/// Runtime overrides of the rates in [`HealthOptions`]. Zero means no override.
 static COPY_BYTES_PER_S: AtomicU64 = AtomicU64::new(0);
 static SCRUB_BYTES_PER_S: AtomicU64 = AtomicU64::new(0);
 
@@ -79,7 +79,8 @@ impl HealthOptions {
         set_or(&COPY_BYTES_PER_S, self.copy_bytes_per_s)
     }
 
-    /// Bytes that may come from a peer without a pause between: those of a 64th of a second, or one part.
+    /// Returns how many bytes may be fetched from a peer without pausing: 1/64 of a second's allowance. At least one part is
+    /// always fetched.
     fn burst(&self) -> usize {
         usize::try_from(self.copy_rate() / 64).unwrap_or(usize::MAX).min(BURST_MAX)
     }
@@ -96,7 +97,7 @@ fn set_or(set: &AtomicU64, configured: u64) -> u64 {
     }
 }
 
-/// What the tasks of this module share.
+/// The state shared by the gossip, scrub and repair tasks.
 pub(crate) struct Health {
     context: Rc<Context>,
     segments: Segments,
@@ -108,16 +109,16 @@ pub(crate) struct Health {
     loopback: Loopback,
     options: HealthOptions,
     gossip: RefCell<BTreeMap<SegmentId, Gossip>>,
-    /// What the tails here have heard of their peers.
+    /// The peer progress that each tail segment has learned.
     heard: RefCell<BTreeMap<SegmentId, PeerReports>>,
-    /// Segments that talk with a peer now.
+    /// The segments with a gossip exchange in progress.
     talking: RefCell<BTreeSet<SegmentId>>,
-    /// How far copies of pages have come since their progress was last made durable.
+    /// The progress of each page copy since it was last made durable.
     copies: RefCell<BTreeMap<SegmentId, copy::Progress>>,
     repairs: repair::Repairs,
     /// Blocks of page maps that are being rebuilt.
     rebuilding: RefCell<BTreeSet<(SegmentId, u64)>>,
-    /// Which peer is asked first for a repair.
+    /// A round-robin counter that selects the first peer to try for a repair.
     turn: Cell<usize>,
 }
 
@@ -149,7 +150,7 @@ pub fn start(node: &Rc<Node>, peers: Rc<dyn Peers>, options: HealthOptions) {
 }
 
 impl Health {
-    /// The other members of the segment's group; empty where this node is none of them.
+    /// Returns the other members of the segment's group, or none if this node is not a member.
     fn others(&self, segment: SegmentId) -> Vec<NodeId> {
         let me = self.context.identity.node;
         let members = self.peers.members(segment).map_or_else(Vec::new, |known| known.members);
@@ -160,7 +161,7 @@ impl Health {
         }
     }
 
-    /// What a member of the segment's group keeps.
+    /// Returns whether `node` holds a full or a tail copy of the segment.
     fn kind(&self, segment: SegmentId, node: NodeId) -> SegmentKind {
         let known = self.peers.members(segment);
         let tail = known.is_some_and(|known| known.members.contains(&node) && !known.full.contains(&node));
@@ -176,14 +177,14 @@ impl Health {
         self.segments.borrow().segments().get(&segment).map(|slot| Standing::of(&slot.segment))
     }
 
-    /// Which copy of the segment is here now.
+    /// Returns the creation address that identifies the segment's current incarnation.
     fn birth(&self, segment: SegmentId) -> Result<LogAddress, Failed> {
         let birth = self.segments.borrow().birth(segment);
         birth.ok_or(Failed::Own(SegmentError::UnknownSegment { segment }))
     }
 
-    /// Makes the progress of the copy that was born there durable. A copy can be dropped and a new one made at any time: of that
-    /// one this would say that it has pages which it never had.
+    /// Durably records copy progress, provided that the segment is still the incarnation created at `born`. A segment can be
+    /// dropped and recreated at any time, and the new one must not be credited with pages that it never received.
     async fn record_copied(
         &self,
         (segment, born): (SegmentId, LogAddress),
@@ -200,7 +201,7 @@ impl Health {
         self.peers.call(node, request).await
     }
 
-    /// Log in `(after, up_to]` that a peer holds, whole batches.
+    /// Fetches whole batches with the log in `(after, up_to]` from a peer.
     async fn log_of(
         &self,
         peer: NodeId,
@@ -215,13 +216,13 @@ impl Health {
         }
     }
 
-    /// Does with one of the peers after the other what must succeed with one. Says who it was.
+    /// Tries `attempt` with each peer in order until one succeeds, and returns that peer.
     async fn with_a_peer(
         &self,
         peers: Vec<NodeId>,
         attempt: impl AsyncFn(NodeId) -> Result<(), Failed>,
     ) -> Result<NodeId, Failed> {
-        let mut failed = Failed::Own(SegmentError::Damaged { what: "there is no peer to ask".into() });
+        let mut failed = Failed::Own(SegmentError::Damaged { what: "no peer is available to repair from".into() });
         for peer in peers {
             match attempt(peer).await {
                 Ok(()) => return Ok(peer),
@@ -231,14 +232,14 @@ impl Health {
         Err(failed)
     }
 
-    /// The other members that keep pages, each time another one first.
+    /// Returns the peers with full segments, starting with a different one on each call.
     fn full_in_turn(&self, segment: SegmentId) -> Vec<NodeId> {
         let mut peers = self.in_turn(segment);
         peers.retain(|peer| self.kind(segment, *peer).is_full());
         peers
     }
 
-    /// The other members, each time another one first.
+    /// Returns all peers, starting with a different one on each call.
     fn in_turn(&self, segment: SegmentId) -> Vec<NodeId> {
         let mut peers = self.others(segment);
         let turn = self.turn.get().wrapping_add(1);
@@ -250,34 +251,33 @@ impl Health {
         peers
     }
 
-    /// How long `bytes` may take at most when a second may have `rate` of them.
+    /// Returns the time that `bytes` take at `rate` bytes per second.
     fn pace(bytes: usize, rate: u64) -> Duration {
         Duration::from_secs_f64(bytes as f64 / rate.max(1) as f64)
     }
 }
 
-/// Why a step that takes something from a peer came to nothing.
+/// Why fetching data from a peer failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Failed {
-    /// The peer.
+    /// The request to the peer failed.
     #[error(transparent)]
     Peer(#[from] PeerError),
-    /// This node would not take it.
-    #[error("not taken here: {0}")]
+    /// The local segment rejected the data.
+    #[error("rejected by this node: {0}")]
     Own(#[from] SegmentError),
-    /// There is no room for it.
-    #[error("no space here")]
+    /// The local disk is full.
+    #[error("this node's disk is full")]
     NoSpace,
-    /// Log waits until pages were made of earlier log.
-    #[error("log has to wait here")]
+    /// The record index is full, so the log must wait for pages to be materialized.
+    #[error("fetched log is delayed because this node's record index is full")]
     NoRoom,
-    /// The node is stopping.
     #[error("the node is stopping")]
     Stopping,
 }
 
 fn other_answer(node: NodeId) -> Failed {
-    wrong(node, "an answer to another question")
+    wrong(node, "a reply that does not match the request")
 }
 
 fn wrong(node: NodeId, what: impl Into<String>) -> Failed {

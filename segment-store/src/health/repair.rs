@@ -1,5 +1,5 @@
-//! Replaces damaged pages and log with a peer's: a page image goes to a new slot, a batch to the end of the log, and nothing needs
-//! the bad bytes any more.
+//! Replaces corrupt pages and log with a peer's copy. A page image is written to a new slot and a batch to the end of the log, so
+//! that the corrupt bytes are no longer referenced.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -18,21 +18,21 @@ use crate::metrics::METRICS;
 /// A page of a segment.
 pub(super) type RepairKey = (SegmentId, PageId);
 
-/// Repairs at once: a device that goes bad as a whole must not flood the peers.
+/// The maximum number of concurrent repairs, so that a failing device does not flood the peers.
 const REPAIRS_MAX: usize = 16;
-/// Failed repairs that are remembered.
+/// The maximum number of failed repairs to remember.
 const HOPELESS_MAX: usize = 1024;
 
-/// Repairs that are under way, and those that came to nothing.
+/// The page repairs that are in progress or have failed.
 #[derive(Debug, Default)]
 pub(super) struct Repairs {
     running: RefCell<BTreeSet<RepairKey>>,
-    /// Said once, not at every attempt.
+    /// Failed repairs, remembered so that each is logged only once.
     hopeless: RefCell<BTreeSet<RepairKey>>,
 }
 
 impl Repairs {
-    /// True when this failure is to be said.
+    /// Records a failed repair. Returns true if it should be logged.
     fn failed(&self, key: RepairKey) -> bool {
         let mut hopeless = self.hopeless.borrow_mut();
         hopeless.len() < HOPELESS_MAX && hopeless.insert(key)
@@ -48,8 +48,8 @@ impl RepairRequests {
         self.0.replace(Rc::downgrade(health));
     }
 
-    /// Has a page repaired that a reader found damaged. Resolves to true when the page can be made again. `None` when a repair is
-    /// under way, or none can be begun now.
+    /// Starts repairing a page that a read found corrupt. The receiver yields true if the page can be built again. Returns `None`
+    /// if a repair of the page is in progress or none can start now.
     pub(crate) fn request(&self, segment: SegmentId, page: PageId) -> Option<oneshot::Receiver<bool>> {
         METRICS.scrub_bad.with_label_values(&["read"]).inc();
         start(&self.0.borrow().upgrade()?, (segment, page))
@@ -61,8 +61,8 @@ impl RepairRequests {
     }
 }
 
-/// Repairs whatever of the page is damaged in a task of its own. Resolves to true when the page can be made again. `None` when it is
-/// being repaired already, or too many others are.
+/// Spawns a task that repairs the page's corrupt image or log. The receiver yields true if the page can be built again. Returns
+/// `None` if the page is already being repaired or too many repairs are running.
 pub(super) fn start(health: &Rc<Health>, key: RepairKey) -> Option<oneshot::Receiver<bool>> {
     {
         let mut running = health.repairs.running.borrow_mut();
@@ -108,7 +108,7 @@ async fn repair_page(health: &Rc<Health>, segment: SegmentId, number: PageId) ->
         if health.log.read_record(&record).await.is_err()
             && let Err(error) = replace_batch(health, segment, record.batch).await
         {
-            tracing::debug!(%error, "log cannot be had from a peer; the page may");
+            tracing::debug!(%error, "cannot fetch the damaged log from a peer; trying to fetch the page instead");
             replace_image(health, segment, number, record.lsn).await?;
         }
     }
@@ -122,7 +122,7 @@ async fn repair_page(health: &Rc<Health>, segment: SegmentId, number: PageId) ->
     Ok(())
 }
 
-/// What makes the newest version of the page, once the block of the map that knows it is there. The caller holds a pin.
+/// Plans the newest version of the page, loading or rebuilding its map block if necessary. The caller must hold a pin.
 async fn plan_page(health: &Rc<Health>, segment: SegmentId, number: PageId) -> Result<PagePlan, Failed> {
     let planned = || {
         let store = health.segments.borrow();
@@ -173,7 +173,7 @@ async fn fetch_image(
     copy::install_images(health, segment, &came, vec![(number, image)]).await
 }
 
-/// Writes the batch that lies damaged at `at` once more, as a peer has it.
+/// Fetches from a peer the batch that is corrupt at `at`, and appends it to the log again.
 pub(super) async fn replace_batch(
     health: &Rc<Health>,
     segment: SegmentId,
@@ -184,7 +184,7 @@ pub(super) async fn replace_batch(
         let slot = store.segments().get(&segment);
         slot.and_then(|slot| slot.segment.chain().batches().find(|batch| batch.at == at).copied())
     };
-    // Another task was faster: another copy of it counts now.
+    // Another task has already replaced the batch.
     let Some(stored) = stored else { return Ok(()) };
     let peers = health.in_turn(segment);
     let peer =
@@ -212,7 +212,7 @@ async fn fetch_batch(
         PeerState::NewerEpochs(_) => false,
     };
     if !alike {
-        return Err(wrong(peer, "its copy is under another opening"));
+        return Err(wrong(peer, "its copy has different epochs or truncation ranges"));
     }
     let mut batches = health.log_of(peer, (segment, epochs), (stored.prev, stored.last), 1).await?;
     let taken = take_batch(&mut batches).map_err(|what| wrong(peer, what))?;
@@ -222,7 +222,7 @@ async fn fetch_batch(
     if header.segment != segment || (header.first, header.last) != (stored.first, stored.last) {
         return Err(wrong(peer, "it holds that log in other batches"));
     }
-    // It came with the epochs that it was asked for with: an opener may have been faster.
+    // The batch is valid only under the epochs of the request, and the volume may have been reopened since.
     if health.standing(segment).is_none_or(|now| now.state.epochs != epochs) {
         return Err(wrong(peer, "the epoch has changed meanwhile"));
     }
@@ -230,8 +230,8 @@ async fn fetch_batch(
     Ok(())
 }
 
-/// No peer has the log that lies damaged at `at` any more, so every record of it is old: the pages that still wait for one
-/// get their images from a peer.
+/// Fetches a peer's images of the pages that have pending records in the corrupt batch at `at`. Used when no peer has that log any
+/// more, which means that its records are old enough to be in page images.
 pub(super) async fn replace_pages(
     health: &Rc<Health>,
     segment: SegmentId,

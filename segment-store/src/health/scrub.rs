@@ -1,5 +1,5 @@
-//! Scrubbing reads every page image and every full log file again and again, slowly, and replaces what is damaged while the peers
-//! still have it. Unread damage would add up until too few copies are good.
+//! Scrubbing slowly and repeatedly reads every page image and every full log file, and repairs corruption while peers still have
+//! good copies. Undetected corruption would otherwise accumulate until too few good copies remain.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -16,15 +16,15 @@ use crate::log::layout::{FILE_HEADER, GROUP_HEADER};
 use crate::log::{GroupHeader, file_name};
 use crate::metrics::METRICS;
 
-/// Page images looked at between two pauses.
+/// The number of page images verified between pauses.
 const PAGES_AT_ONCE: usize = 32;
 /// Bytes of log read at once.
 const PART_BYTES: usize = 1 << 20;
-/// The largest group there can be, with room to spare: a longer one is no group.
+/// An upper bound on the size of a write group. A header that claims more is corrupt.
 const GROUP_MAX: usize = 16 << 20;
-/// Between two looks when there is nothing to read.
+/// The longest sleep between two scrub passes.
 const IDLE: Duration = Duration::from_secs(1);
-/// Longest pause: a node with little to read is through sooner than it must be.
+/// The longest pause used to spread a pass over the period. A node with little data therefore finishes early.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
 /// Scrubs until the node fails.
@@ -40,8 +40,8 @@ pub(super) async fn run(health: Rc<Health>) {
     }
 }
 
-/// Pauses behind `bytes` that were read: all there is should take the whole period, but no less than the rate allows; and
-/// twice as long while appends come in.
+/// Sleeps after reading `bytes`, so that a pass takes the whole scrub period and stays within the rate limit. The pause is doubled
+/// while appends are arriving.
 async fn pause_after(health: &Health, bytes: usize, group_before: u64) {
     let all = health.log.hot.borrow().bytes_used() + health.pages.store.borrow().bytes().0;
     let (rate, period) = (health.options.scrub_rate(), health.options.scrub_period.as_secs_f64());
@@ -52,7 +52,7 @@ async fn pause_after(health: &Health, bytes: usize, group_before: u64) {
     health.context.host.sleep(pause * if busy { 2 } else { 1 }).await;
 }
 
-/// Looks at every page image, by the blocks of the page map that name them.
+/// Verifies every page image, walking the page map block by block.
 async fn scrub_pages(health: &Rc<Health>) {
     let segments: Vec<SegmentId> = health.segments.borrow().segments().keys().copied().collect();
     for segment in segments {
@@ -81,7 +81,7 @@ async fn scrub_pages(health: &Rc<Health>) {
     }
 }
 
-/// The images from `from` on that a block of the page map names. The block on the device is looked at too.
+/// Returns the images that a page map block lists for pages at or after `from`. Also verifies the block on disk.
 async fn images_of_block(
     health: &Rc<Health>,
     segment: SegmentId,
@@ -108,7 +108,7 @@ async fn images_of_block(
     images
 }
 
-/// A damaged block is written anew from memory. One that is not there is rebuilt with a peer's pages.
+/// Repairs a corrupt map block: rewrites it from memory if it is cached, and otherwise rebuilds it from a peer's pages.
 async fn repair_block(health: &Rc<Health>, segment: SegmentId, block: MapBlock, error: &SegmentError) {
     let number = block.number;
     METRICS.scrub_bad.with_label_values(&["map"]).inc();
@@ -135,12 +135,12 @@ async fn verify_page(health: &Rc<Health>, segment: SegmentId, page: PageId, base
     METRICS.scrub_bad.with_label_values(&["page"]).inc();
     tracing::error!(?segment, %error, "scrubbing found a damaged page; a peer is asked for it");
     if let Some(told) = repair::start(health, (segment, page)) {
-        // What it came to is said where it was done.
+        // The repair task logs the outcome.
         let _ = told.await;
     }
 }
 
-/// Looks at every log file that is full.
+/// Verifies every full log file.
 async fn scrub_log_files(health: &Rc<Health>, bad: &mut BTreeSet<u32>) {
     let (first, active) = {
         let log = health.log.hot.borrow();
@@ -173,7 +173,7 @@ async fn scrub_log_files(health: &Rc<Health>, bad: &mut BTreeSet<u32>) {
 
 type Range = std::ops::Range<u32>;
 
-/// What is bad in a log file each time it is read: a read that goes wrong once is no damage.
+/// Returns the corrupt ranges of a log file, if a second scan confirms them. A single bad read does not count as corruption.
 async fn find_damage(health: &Rc<Health>, number: u32) -> Option<Vec<Range>> {
     let suspected = scan_log_file(health, number).await?;
     if suspected.is_empty() {
@@ -183,7 +183,7 @@ async fn find_damage(health: &Rc<Health>, number: u32) -> Option<Vec<Range>> {
     (!damage.is_empty()).then_some(damage)
 }
 
-/// The stretches of a full log file that are no good; `None` when the file is gone.
+/// Scans a full log file and returns its invalid ranges, or `None` if the file has been freed.
 async fn scan_log_file(health: &Rc<Health>, number: u32) -> Option<Vec<Range>> {
     let (mut sequence, end_sequence) = {
         let log = health.log.hot.borrow();
@@ -197,14 +197,14 @@ async fn scan_log_file(health: &Rc<Health>, number: u32) -> Option<Vec<Range>> {
         if at + need > window.0 + window.1.len() || at < window.0 {
             let group = health.log.hot.borrow().position().sequence;
             let size = need.max(PART_BYTES).min(len - at);
-            // The file may be freed while this waits.
+            // The file may have been freed during the pause.
             health.log.hot.borrow().first_sequence(number)?;
             let pin = health.pages.pins.pin();
             let read = health.log.read_part(LogAddress::new(number, at as u32), size).await;
             drop(pin);
             METRICS.scrub_log_bytes.inc_by(size as u64);
             let Some(bytes) = read else {
-                // The device gives nothing: all of it counts as bad.
+                // The read failed, so treat the whole part as corrupt.
                 bad_from.get_or_insert(at);
                 at += size;
                 window = (at, Bytes::new());
@@ -240,7 +240,7 @@ async fn scan_log_file(health: &Rc<Health>, number: u32) -> Option<Vec<Range>> {
     Some(damage)
 }
 
-/// How many bytes must be at hand at `at` to judge what starts there.
+/// Returns how many bytes must be buffered at `at` to validate the write group that starts there.
 fn group_bytes(window: &(usize, Bytes), at: usize, len: usize) -> usize {
     let head = at.checked_sub(window.0).and_then(|from| window.1.get(from..from + GROUP_HEADER));
     let payload = head.map_or(0, |head| u32::from_le_bytes([head[4], head[5], head[6], head[7]]) as usize);
@@ -248,8 +248,8 @@ fn group_bytes(window: &(usize, Bytes), at: usize, len: usize) -> usize {
     if space > GROUP_MAX || at + space > len { ALIGN } else { space }
 }
 
-/// Writes the batches that lie in a bad stretch once more: those that are whole from here, the others from a peer. True when
-/// nothing needs the stretch any more.
+/// Appends the batches in a corrupt range to the log again: intact ones from the local file, the others from a peer. Returns true
+/// if the range is no longer needed.
 async fn rewrite_batches(health: &Rc<Health>, number: u32, range: Range) -> bool {
     let (from, to) = (LogAddress::new(number, range.start), LogAddress::new(number, range.end));
     let batches: Vec<(SegmentId, LogAddress, u32)> = {

@@ -1,4 +1,4 @@
-//! Tails: the states of their peers let them give up log, or begin where the full segments have the rest.
+//! Uses the states of peers to let a tail segment discard or skip log that all full segments have.
 
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{NodeId, SegmentId};
@@ -9,14 +9,14 @@ use crate::core::gossip::Standing;
 use crate::metrics::METRICS;
 use crate::peers::Membership;
 
-/// The members as this copy and the metadata service agree on them.
+/// Returns the membership from the metadata service, if its epoch matches the segment's.
 fn agreed_members(health: &Health, segment: SegmentId, mine: &Standing) -> Option<Membership> {
     let told = health.peers.members(segment)?;
     (told.epoch == mine.state.epochs.membership).then_some(told)
 }
 
-/// Notes a peer's state, and has a tail give up the log that it need not keep any more. The files are freed when the node needs
-/// room.
+/// For a tail segment, records a peer's state and discards the log that is no longer needed. The log files are freed later, when
+/// the node needs space.
 pub(super) fn trim_log(
     health: &Health,
     segment: SegmentId,
@@ -37,8 +37,8 @@ pub(super) fn trim_log(
     }
 }
 
-/// A tail that no peer's log reaches begins further on. False when it is not known yet that the full segments have what lies
-/// in front.
+/// Moves a tail segment past log that no peer retains. Returns false if the full segments are not yet known to have the skipped
+/// log.
 pub(super) async fn skip_ahead(health: &Health, segment: SegmentId, mine: &Standing) -> Result<bool, Failed> {
     let beginning = {
         let (heard, members) = (health.heard.borrow(), agreed_members(health, segment, mine));
@@ -48,8 +48,8 @@ pub(super) async fn skip_ahead(health: &Health, segment: SegmentId, mine: &Stand
         })
     };
     let Some((point, vdl)) = beginning else { return Ok(false) };
-    tracing::info!(?segment, %point, "no peer's log reaches back: a tail begins where the full segments have the rest");
-    // PGMRPL says which pages can be read, of which there are none here.
+    tracing::info!(?segment, %point, "no peer retains the missing log; the tail segment skips to an LSN that all full segments have reached");
+    // The PGMRPL only limits page reads, and a tail has no pages.
     let copied = Copied { point, vdl, pgmrpl: sextant_redo::Lsn::ZERO, next: None };
     health.record_copied((segment, health.birth(segment)?), copied).await?;
     METRICS.tails_begun.inc();

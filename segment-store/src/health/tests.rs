@@ -1,5 +1,5 @@
-//! Three copies of one segment in one process, each with all its tasks: what one lacks or has lost it gets from the others,
-//! and no writer is there.
+//! Tests three copies of one segment in one process, with all background tasks and no writer. Each copy must fetch missing or lost
+//! data from the others.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,7 +26,7 @@ use crate::testing::{IDENTITY, SEGMENT, Writer, append, block_on, create, epochs
 
 mod tails;
 
-/// How long anything here may take.
+/// The timeout for every wait in these tests.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 struct Answer(RefCell<Option<oneshot::Sender<Reply>>>);
@@ -41,15 +41,15 @@ impl ReplySink for Answer {
     fn flush(&self) {}
 }
 
-/// The nodes, which ask each other directly.
+/// The test nodes, which call each other directly.
 #[derive(Default)]
 struct Group {
     nodes: RefCell<BTreeMap<NodeId, Rc<Node>>>,
     down: RefCell<BTreeSet<NodeId>>,
     connections: Cell<u64>,
-    /// The members, where they are not all nodes.
+    /// The membership to report. By default all nodes are members.
     told: RefCell<Option<Membership>>,
-    /// Nodes that left under an epoch and have not said that their copy is gone.
+    /// Nodes that left the group at an epoch and have not yet reported their copy as dropped.
     left: RefCell<Vec<(NodeId, MembershipEpoch)>>,
     /// The volume is not known to exist.
     is_unknown: Cell<bool>,
@@ -91,7 +91,7 @@ impl Group {
         }
     }
 
-    /// Batches over 40 pages, each of which says that everything before it is durable and old.
+    /// Appends batches over 40 pages. Each advances the VDL and PGMRPL past all earlier ones.
     async fn fill(&self, writer: &mut Writer, ids: &[u64], count: u64) {
         for n in 0..count {
             (writer.vdl, writer.pgmrpl) = (writer.last, writer.last);
@@ -261,7 +261,7 @@ fn a_copy_that_is_too_far_behind_takes_pages_then_log() {
         assert!(start(3) > before, "pages were copied");
         same_pages(&group, 3, &writer).await;
 
-        // What came from the others survives a restart as what came from the writer does.
+        // Data copied from peers must survive a restart, like data from the writer.
         let image = disks[2].image();
         let _disk = add(&group, 3, image).await;
         assert_eq!(group.scl(3), writer.last);
@@ -324,7 +324,7 @@ fn a_page_that_went_bad_is_replaced_by_scrubbing_and_by_reading() {
         until("scrubbing has replaced it", || place(&group).slot != before.slot).await;
         same_pages(&group, 1, &writer).await;
 
-        // And on the way of a read, which is answered: scrubbing there has looked already and comes again in a minute.
+        // A read must also trigger a repair, and succeed. The scrubber has already passed and will not return for a minute.
         heal_and_scrub(&group, 2, Duration::from_secs(3600));
         tokio::time::sleep(Duration::from_millis(100)).await;
         let (page, at) = an_image(&group, 2);
@@ -336,7 +336,7 @@ fn a_page_that_went_bad_is_replaced_by_scrubbing_and_by_reading() {
     });
 }
 
-/// Where the first block of the page map lies, as the checkpoint in the image says.
+/// Returns the location of the first page map block, from the checkpoint in the disk image.
 fn block_in_checkpoint(id: u64, image: &Image) -> Option<MapBlock> {
     let mut store = Store::default();
     let identity = LogIdentity { node: NodeId(id), ..IDENTITY };
@@ -353,7 +353,7 @@ fn a_block_of_the_page_map_that_is_lost_is_rebuilt_from_a_peer() {
         let saved = |id: usize| block_in_checkpoint(id as u64, &disks[id - 1].image());
         until("there is a block", || saved(1).is_some() && saved(2).is_some()).await;
 
-        // Lost while the node is down: it starts without the block, and scrubbing has it rebuilt.
+        // Corrupt the block while the node is down. The node starts without it, and scrubbing rebuilds it.
         let mut image = disks[0].image();
         let block = block_in_checkpoint(1, &image).expect("a block");
         image.get_mut(PAGE_FILE).expect("there")[block.slot.0 as usize * PAGE_SIZE + 100] ^= 1;
@@ -364,12 +364,12 @@ fn a_block_of_the_page_map_that_is_lost_is_rebuilt_from_a_peer() {
         until("the block is rebuilt", || known(1)).await;
         same_pages(&group, 1, &writer).await;
 
-        // Lost while it runs and the block is not in memory: a reader gets the page all the same.
+        // Corrupt the block while the node is running and has not cached it. A read must still return the page.
         let image = disks[1].image();
         let block = block_in_checkpoint(2, &image).expect("a block");
         let disk = add(&group, 2, image).await;
         heal_and_scrub(&group, 2, Duration::from_secs(3600));
-        // Scrubbing has looked by then, and comes again in a minute.
+        // Wait until the scrubber has passed. It will not return for a minute.
         tokio::time::sleep(Duration::from_millis(100)).await;
         let node = group.node(2);
         node.segments.borrow_mut().segment_mut(SEGMENT).expect("there").pages.map_mut().unload(0);
@@ -414,7 +414,7 @@ fn a_replaced_copy_is_dropped_and_its_space_comes_back() {
         let disk = add(&group, 3, disks[2].image()).await;
         assert!(!has_copy(3), "and stays dropped");
 
-        // A member again, with a new copy.
+        // The node rejoins the group with a new copy.
         tell(3, &[1, 2, 3]);
         let member = Epochs { membership: MembershipEpoch(3), ..epochs(1) };
         group
@@ -442,7 +442,7 @@ fn a_dropped_volume_leaves_neither_pages_nor_log() {
             let node = group.node(id);
             let (bytes, free) = node.pages.store.borrow().bytes();
             let files = node.log.hot.borrow().position().file - node.log.hot.borrow().first_file();
-            // A slot for the checkpoint's list of pending records.
+            // Allow one slot for the checkpoint's list of pending records.
             ((bytes - free).saturating_sub(PAGE_SIZE as u64), files)
         };
         until("there are images", || held(3).0 > 20 * PAGE_SIZE as u64).await;
@@ -477,7 +477,7 @@ fn damage_in_an_old_log_file_is_written_once_more_and_the_file_freed() {
         };
         assert_eq!(stored.at.file(), file);
         rot(&disks[0], &file_name(file), stored.at.offset() as usize + 200);
-        // What is in memory would hide it.
+        // Empty the log cache, which would hide the corruption.
         group.node(1).log.cache.replace(crate::log::LogCache::new(0));
         heal(&group, 1);
         until("the bad file is gone", || group.node(1).log.hot.borrow().first_file() > file).await;

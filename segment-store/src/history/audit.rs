@@ -1,10 +1,11 @@
-//! The keeper of a group checks that the archive still has what the group's list names, and repairs what is missing or damaged.
+//! Archive auditing. A group's keeper (the node that archives it) checks that the archive still has every object in the group's
+//! list, and repairs missing or corrupt ones.
 //!
 //! | what is lost | repair |
 //! | --- | --- |
-//! | the newest list | the keeper writes it again from memory; after a restart, the list before it counts |
-//! | a run whose log is still here | the keeper makes the run again |
-//! | any other run | the list gets a gap, and a sweep makes the present restorable again |
+//! | the newest list | the keeper rewrites it from memory; after a restart, the previous list is used |
+//! | a run whose log is still on this node | the keeper rebuilds the run |
+//! | any other run | the list records a gap, and a sweep of all pages makes the current state restorable again |
 
 use std::collections::BTreeMap;
 
@@ -19,28 +20,29 @@ use super::desk::{Desk, HistoryError, RunLog};
 use super::duty::Known;
 use crate::metrics::METRICS;
 
-/// Chunks whose checksums are compared with one request: at most 4 MiB.
+/// The number of chunks verified per request: at most 4 MiB.
 const CHUNKS: usize = 64;
 /// Seconds after which a run that has not changed is read again.
 const SCRUB_AGAIN_S: u64 = 24 * 3600;
-/// Seconds for which a new object is left alone. Its time of change has whole seconds, and would not show a change in the same one.
+/// A new object is not verified for this many seconds. Its modification time has one-second resolution, and would miss a change
+/// within the same second.
 const SETTLED_S: u64 = 2;
 
-/// Seconds within which a keeper that lives writes its damaged list again.
+/// The time in seconds within which a running keeper rewrites its damaged list.
 const KEEPER_REPAIRS_S: u64 = 30;
 
-/// How far a run was read.
+/// The progress of verifying one archived run.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Scrubbed {
-    /// The object's time of change then.
+    /// The object's modification time when verification began.
     modified: u64,
-    /// When reading began.
+    /// When verification began.
     began: u64,
     /// The next chunk; `None` once all were read.
     next: Option<usize>,
 }
 
-/// What the archive lacks of a group.
+/// The result of auditing one group's archive.
 struct Findings {
     known: Known,
     /// Runs that are missing or damaged, each with the reason.
@@ -50,8 +52,8 @@ struct Findings {
 }
 
 impl Desk {
-    /// Compares a group's folder with the list that this node made, and reads about `budget` bytes of runs. `None` if the node is not
-    /// the keeper.
+    /// Compares a group's archive folder with the list that this node published, and verifies about `budget` bytes of runs.
+    /// Returns `None` if this node is not the group's keeper.
     async fn audit(&self, segment: SegmentId, budget: u64) -> Result<Option<Findings>, HistoryError> {
         let Some(ours) = self.own_list(segment) else { return Ok(None) };
         let (archive, group) = (self.archive().await?, self.group(segment));
@@ -61,7 +63,7 @@ impl Desk {
             return Ok(None);
         }
         let is_stored = match list::newest_in::<List>(&*archive, &group, &folder).await {
-            // Another node may have made a list of this number while ours was lost.
+            // Another node may have published a list with this number after ours was lost.
             Ok(Some(found))
                 if found.number == ours.number && found.document.keeper != ours.document.keeper =>
             {
@@ -97,7 +99,7 @@ impl Desk {
             }
         }
         self.scrubbed.borrow_mut().insert(segment, scrubbed);
-        // What seems lost is lost only if the archive is still mounted.
+        // Objects also look missing when the archive is unmounted, so check that it is still available.
         if !lost.is_empty() {
             self.archive().await?;
         }
@@ -113,8 +115,8 @@ impl Desk {
         Ok(known.map(|known| Findings { known, lost, read }))
     }
 
-    /// Reads a group's newest list. If that has been damaged for so long that its keeper would have written it again, the newest one
-    /// that can be read takes its place. The log after that one is archived again.
+    /// Reads a group's newest list. If that list has been damaged for longer than its keeper would need to rewrite it, the newest
+    /// readable list replaces it, and the log after that list is archived again.
     pub(super) async fn read_list(
         &self,
         archive: &dyn Archive,
@@ -136,7 +138,7 @@ impl Desk {
             if is_fresh || self.identity.is_none() {
                 return Err(error.into());
             }
-            tracing::warn!(?segment, %error, "an earlier list takes the place of a damaged one");
+            tracing::warn!(?segment, %error, "the newest archive list is damaged; falling back to an earlier one");
             replaced.get_or_insert(number);
             folder.retain(|object| object.name != name);
         };
@@ -146,7 +148,7 @@ impl Desk {
         Ok(list::newest(archive, &group).await?)
     }
 
-    /// Stores a run with the log in `(from, to]`, which no list names yet.
+    /// Stores a run with the log in `(from, to]`, without adding it to a list.
     async fn rebuild(
         &self,
         segment: SegmentId,
@@ -162,7 +164,7 @@ impl Desk {
         Ok(run)
     }
 
-    /// Makes the next list, in which each lost run is replaced by the runs beside it.
+    /// Publishes a new list in which each lost run is replaced by its rebuilt runs.
     async fn replace_lost(
         &self,
         segment: SegmentId,
@@ -174,7 +176,7 @@ impl Desk {
     }
 }
 
-/// Goes on reading a run for about `budget` bytes, and says how many it read.
+/// Continues verifying a run for about `budget` bytes, and returns the number of bytes read.
 async fn scrub(
     archive: &dyn Archive,
     group: Group,
@@ -203,7 +205,8 @@ async fn scrub(
 }
 
 impl Keeper {
-    /// Checks and repairs the objects of a group, and takes what it reads off `budget`. `None` if another node is the keeper by now.
+    /// Audits and repairs a group's archived objects, and subtracts the bytes read from `budget`. Returns `None` if another node
+    /// has become the keeper.
     pub(super) async fn audit(&self, id: SegmentId, budget: &mut u64) -> Result<Option<Known>, HistoryError> {
         let allowed = *budget;
         let found =
@@ -218,14 +221,14 @@ impl Keeper {
                 let rebuilt = match self.rebuild(id, &run).await {
                     Err(HistoryError::Freed) => {
                         let loss = format!(
-                            "{why}, and its log is not here any more: times that need it cannot be restored"
+                            "{why}, and this node no longer has its log: points in time that depend on it cannot be restored"
                         );
                         tracing::error!(segment = ?id, "{loss}");
                         self.report().set_lost(self.now(), loss);
                         Vec::new()
                     }
                     rebuilt => rebuilt.inspect(
-                        |_| tracing::warn!(segment = ?id, "{why}; it was made again from the log"),
+                        |_| tracing::warn!(segment = ?id, "{why}; it was rebuilt from the log"),
                     )?,
                 };
                 METRICS.archive_lost_runs.inc();
@@ -245,7 +248,7 @@ impl Keeper {
         Ok(known)
     }
 
-    /// Stores runs with the log that a lost one had.
+    /// Rebuilds a lost run from the local log, as one or more new runs.
     async fn rebuild(&self, id: SegmentId, lost: &RunInfo) -> Result<Vec<RunInfo>, HistoryError> {
         let (mut rebuilt, mut from) = (Vec::new(), lost.from);
         while from < lost.to {

@@ -1,5 +1,5 @@
-//! The thread that works for the archive: the node's thread gives it things to do and awaits what became of them. Compression
-//! and slow answers hold up nobody who stores or reads.
+//! The archive worker thread. The node's thread sends it jobs and awaits their results, so that compression and a slow archive
+//! never delay appends or reads.
 
 use std::rc::Rc;
 
@@ -8,41 +8,42 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::desk::{Desk, HistoryError};
 
-/// Something to do at the desk.
+/// A job for the archive thread.
 type Job = Box<dyn FnOnce(Rc<Desk>) -> LocalFuture<'static, ()> + Send>;
-/// The thread gets half as much of a busy processor as others. With less it falls behind a load that keeps the host busy.
+/// The archive thread's nice value, which gives it half the CPU share of other threads. With less, it lags behind a workload that
+/// saturates the host.
 const NICE: libc::c_int = 3;
 
-/// See the module. The thread ends when this is dropped and its last job is done.
+/// The handle of the archive worker thread. The thread exits once this is dropped and its last job is done.
 pub(crate) struct Clerk {
     jobs: mpsc::UnboundedSender<Job>,
 }
 
 impl Clerk {
-    /// Starts the thread with the desk that `make` gives it.
+    /// Starts the thread, which builds its state by calling `make`.
     pub(crate) fn start(make: impl FnOnce() -> Desk + Send + 'static) -> std::io::Result<Clerk> {
         let (jobs, queue) = mpsc::unbounded_channel();
         std::thread::Builder::new().name("archive".into()).spawn(move || {
-            // SAFETY: touches no memory. 0 is the calling thread; where it is refused the thread stays as it is.
+            // SAFETY: the call accesses no memory. 0 means the calling thread, and on failure its priority is unchanged.
             unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, NICE) };
             match tokio::runtime::Builder::new_current_thread().enable_all().build() {
                 Ok(runtime) => runtime.block_on(work(Rc::new(make()), queue)),
                 Err(error) => {
-                    tracing::error!(%error, "the archive is not written: its thread has no runtime")
+                    tracing::error!(%error, "archiving is disabled: cannot create the archive thread's runtime")
                 }
             }
         })?;
         Ok(Clerk { jobs })
     }
 
-    /// The same as a task of the node's own thread: for hosts that have no other.
+    /// Runs the worker as a task on the node's own thread, for hosts that cannot spawn threads.
     pub(crate) fn beside(host: &dyn crate::host::Host, desk: Rc<Desk>) -> Clerk {
         let (jobs, queue) = mpsc::unbounded_channel();
         host.spawn(Box::pin(work(desk, queue)));
         Clerk { jobs }
     }
 
-    /// Has something done, behind what was asked for before.
+    /// Runs `work` on the worker after all earlier jobs, and returns its result.
     pub(crate) async fn ask<T: Send + 'static>(
         &self,
         work: impl FnOnce(Rc<Desk>) -> LocalFuture<'static, Result<T, HistoryError>> + Send + 'static,
@@ -50,7 +51,7 @@ impl Clerk {
         let (sender, done) = oneshot::channel();
         let job: Job = Box::new(move |desk| {
             Box::pin(async move {
-                // The receiver is gone when the node is.
+                // The send fails only if the node has stopped.
                 let _ = sender.send(work(desk).await);
             })
         });

@@ -1,8 +1,8 @@
-//! Where runs and lists are made: the part of the keeper that speaks to the archive, and compresses. It runs on a thread of its
-//! own ([`super::clerk`]) and does one thing at a time, so a slow archive makes longer runs and holds up nothing else.
+//! Builds, compresses and stores archive runs and lists. This is the part of the archiver that accesses the archive. It runs on
+//! its own thread ([`super::clerk`]) and does one job at a time, so a slow archive leads to longer runs but delays nothing else.
 //!
-//! What must hold: a run is begun from the list that names this node as keeper and was the newest one when it was last seen. When
-//! anything fails, that list is forgotten, and the newest one is read before the next run.
+//! Invariant: a run is started from a list that names this node as keeper and was the newest when last seen. After any failure
+//! that list is discarded, and the newest list is read again before the next run.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,28 +32,29 @@ use super::duty::Known;
 use super::identity::Identity;
 use super::past::{self, Described, Describer, IsEncrypted};
 
-/// An image spares readers the records of a page that has so many bytes of them in a run.
+/// A page with this many bytes of records in a run also gets an image, so that readers need not replay them.
 const BUSY_BYTES: usize = 4096;
-/// Seconds from the end of a round through all pages to the next one.
+/// Seconds between the end of a sweep over all pages and the start of the next.
 const SWEEP_AGAIN_S: u64 = 3600;
-/// Seconds between two looks for objects that no list names any more.
+/// Seconds between scans for objects that no list refers to any more.
 const CLEAN_AGAIN_S: u64 = 3600;
-/// Bytes of other groups' runs through which the volume's chain is followed at a time: some seconds, in which nothing is archived here.
+/// The maximum bytes of other groups' runs read in one pass along the volume's log chain. This takes a few seconds, during which
+/// the node archives nothing.
 const FOLLOWED_BYTES: u64 = 1 << 30;
 
-/// A fold of so many bytes of runs takes a fraction of a second.
+/// Merging (folding) this many bytes of runs takes a fraction of a second, so it is never postponed.
 const QUICK_FOLD_BYTES: u64 = 8 << 20;
-/// Runs that may pile up while folds are put off: 32 GiB of log.
+/// The number of runs that may accumulate while merging is postponed: 32 GiB of log.
 const UNFOLDED_MAX: usize = 1024;
 
-/// Why something did not come into the archive. The log that it is about is kept.
+/// Why archiving failed. The affected log is retained.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HistoryError {
     #[error(transparent)]
     Archive(#[from] ArchiveError),
     #[error(transparent)]
     Document(#[from] DocumentError),
-    #[error("the log here makes no run: {0}")]
+    #[error("cannot build an archive run from the local log: {0}")]
     Run(#[from] WriteError),
     #[error("a batch that was read for the archive is damaged: {0}")]
     Batch(#[from] BatchError),
@@ -61,29 +62,29 @@ pub(crate) enum HistoryError {
     Fold(#[from] FoldError),
     #[error(transparent)]
     Read(#[from] ReadError),
-    #[error("the archive's marker cannot be noted in the data folder: {0}")]
+    #[error("cannot store the archive's marker in the data folder: {0}")]
     Marker(std::io::Error),
-    #[error("not readable for the archive: {0}")]
+    #[error("cannot read data to archive: {0}")]
     Unreadable(#[from] SegmentError),
     #[error("log for the archive was freed before it was read")]
     Freed,
-    #[error("a page cannot be read, without which the archive has no first image of all")]
+    #[error("a page is unreadable, so the archive cannot get its first complete set of page images")]
     Stuck,
-    #[error("the run was begun from another list than the newest one")]
+    #[error("the run is based on an outdated archive list")]
     Superseded,
     #[error("the thread that writes to the archive has ended")]
     Gone,
     #[error("it is not known whether the volume is encrypted: {0}")]
     Unsure(#[from] MetaError),
-    /// It was said in the log and in the archive.
+    /// This refusal has already been logged and recorded in the archive.
     #[error("the volume is encrypted, and this node has no key for its archive")]
     Locked,
 }
 
-/// Log for a run: all of a group's above the archived point, up to some batch.
+/// The log for one run: a group's consecutive batches, starting after the archived LSN.
 #[derive(Debug, Default)]
 pub(crate) struct RunLog {
-    /// Batches in order, each with its last record that is not void.
+    /// The batches in order, each with the LSN of its last live record.
     pub(crate) batches: Vec<(Bytes, Lsn)>,
 }
 
@@ -93,7 +94,8 @@ impl RunLog {
         self.batches.iter().map(|(batch, _)| batch.len() as u64).sum()
     }
 
-    /// Adds the records and their times to a run. Shows `of_first_group` the links of each record if the log is of group 0.
+    /// Adds the records and their timestamps to a run. For protection group 0, also calls `of_first_group` with each record's
+    /// links.
     pub(super) fn add_to(
         &self,
         builder: &mut RunBuilder,
@@ -103,7 +105,7 @@ impl RunLog {
         let from = builder.from();
         for (bytes, last) in &self.batches {
             let batch = Batch::decode(bytes)?;
-            // What is void of a batch lies behind its last record that is not.
+            // A batch's void records all come after its last live record.
             builder.batch(&batch, *last, &Truncations::default());
             builder.sealed(&batch, *last);
             if segment.pg == PgId(0) {
@@ -118,30 +120,30 @@ impl RunLog {
     }
 }
 
-/// The sweep's part in a run.
+/// The part of a sweep (a pass that archives an image of every page) that one run contains.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Swept {
-    /// Of these pages there are images, as far as they were ever written.
+    /// The run has an image of every page in this range that was ever written.
     pub(crate) pages: Range<PageId>,
-    /// There are no pages behind them.
+    /// Whether the range reaches the last page, which completes the sweep.
     pub(crate) is_round: bool,
 }
 
-/// A run in the making.
+/// A run that is being built.
 struct Draft {
     segment: SegmentId,
     to: Lsn,
     builder: RunBuilder,
     /// The highest page LSN of the sweep's images.
     highest: Lsn,
-    /// [`List::whole`] with this run.
+    /// The value of [`List::whole`] once this run is added.
     whole: Option<Lsn>,
 }
 
 /// Opens the archive.
 pub(crate) type Opener = Box<dyn Fn() -> Result<Rc<dyn Archive>, ArchiveError>>;
 
-/// See the module.
+/// The archive thread's state: the open archive, the current lists and the run being built.
 pub(crate) struct Desk {
     cluster: ClusterId,
     pub(super) node: NodeId,
@@ -153,24 +155,24 @@ pub(crate) struct Desk {
     /// The newest lists of the groups whose keeper this node is.
     lists: RefCell<BTreeMap<SegmentId, Newest<List>>>,
     draft: RefCell<Option<Draft>>,
-    /// When the last sweep came round, and when the folder was last cleaned.
+    /// When each group's last sweep finished, and (`cleaned`) when its folder was last cleaned.
     swept: RefCell<BTreeMap<SegmentId, u64>>,
     cleaned: RefCell<BTreeMap<SegmentId, u64>>,
     describe: Option<Describer>,
-    /// `None` on a node that does not encrypt: it has no copies of encrypted volumes.
+    /// Looks up whether a volume is encrypted. `None` on an unencrypted node, which holds no encrypted volumes.
     is_encrypted: Option<IsEncrypted>,
-    /// Volumes of which everything is encrypted.
+    /// Volumes for which archive encryption has been set up.
     protected: RefCell<BTreeSet<VolumeId>>,
-    /// Encrypted volumes for which there is no key here, and when that was said.
+    /// Encrypted volumes for which this node has no archive key, and when that was last reported.
     refused: RefCell<BTreeMap<VolumeId, u64>>,
-    /// `None` where the archive cannot be mistaken: in a simulator.
+    /// The expected archive marker. `None` in a simulator, where the archive cannot be mixed up.
     pub(super) identity: Option<Identity>,
-    /// How far each run of a group was read back.
+    /// The verification progress of each run of each group.
     pub(super) scrubbed: RefCell<BTreeMap<SegmentId, BTreeMap<String, Scrubbed>>>,
 }
 
 impl Desk {
-    /// That of a node. `random` is another number at each start.
+    /// Creates the state for one node. `random` is a seed that must differ at each startup.
     pub(crate) fn new(
         (cluster, node): (ClusterId, NodeId),
         open: Opener,
@@ -197,7 +199,7 @@ impl Desk {
         }
     }
 
-    /// The same, checking the archive's marker before each step.
+    /// Enables checking the archive's marker before each step.
     pub(crate) fn identifying(self, identity: Identity) -> Desk {
         Desk { identity: Some(identity), ..self }
     }
@@ -207,22 +209,23 @@ impl Desk {
         (self.clock)()
     }
 
-    /// The newest list of a group, if this node made it.
+    /// Returns a group's newest list, if this node published it.
     pub(super) fn own_list(&self, segment: SegmentId) -> Option<Newest<List>> {
         self.lists.borrow().get(&segment).cloned()
     }
 
-    /// The same for who knows what the volumes are.
+    /// Sets the source of volume descriptions.
     pub(crate) fn describing(self, describe: Describer) -> Desk {
         Desk { describe: Some(describe), ..self }
     }
 
-    /// The same on a node that may have copies of encrypted volumes.
+    /// Sets the encryption lookup, for a node that may hold encrypted volumes.
     pub(crate) fn asking(self, is_encrypted: IsEncrypted) -> Desk {
         Desk { is_encrypted: Some(is_encrypted), ..self }
     }
 
-    /// The archive, once it can be opened, has its marker and keeps what is relied on. A share may be mounted late.
+    /// Returns the archive after checking its marker. On first use, also opens it and probes for the guarantees that archiving
+    /// relies on. Opening is lazy because a shared folder may be mounted late.
     pub(super) async fn archive(&self) -> Result<Rc<dyn Archive>, HistoryError> {
         let known = self.archive.borrow().clone();
         let is_new = known.is_none();
@@ -241,8 +244,8 @@ impl Desk {
         identity.check(archive, self.cluster, fresh).await
     }
 
-    /// Makes sure that nothing of an encrypted volume comes into the archive plain. To be called before anything of it is made. A volume
-    /// may become encrypted at any time, and never plain again.
+    /// Ensures that an encrypted volume is never archived in plaintext. Call this before writing anything of the volume. A volume
+    /// may become encrypted at any time, but never becomes unencrypted.
     pub(crate) async fn admit(&self, volume: VolumeId) -> Result<(), HistoryError> {
         let Some(is_encrypted) = &self.is_encrypted else { return Ok(()) };
         let is_done = self.protected.borrow().contains(&volume);
@@ -276,13 +279,13 @@ impl Desk {
         Group { cluster: self.cluster, segment }
     }
 
-    /// Names of runs must differ from all others, and need not be hard to guess.
+    /// Returns a pseudo-random number for a run's name, which must be unique but need not be unpredictable.
     pub(super) fn random(&self) -> u64 {
         let next = self.random.get().wrapping_mul(0x5851_f42d_4c95_7f2d).wrapping_add(0x1405_7b7e_f767_814f);
         self.random.replace(next)
     }
 
-    /// Takes note of the newest list of a group.
+    /// Summarizes a group's newest list, and caches it if this node is the keeper.
     pub(super) fn note(&self, segment: SegmentId, newest: Newest<List>) -> Known {
         let list = &newest.document;
         let needs_sweep = list.complete_from().is_none();
@@ -308,7 +311,7 @@ impl Desk {
         Ok(newest.map(|newest| self.note(segment, newest)))
     }
 
-    /// Makes a group's next list. `None` if another node has made it, or a later one.
+    /// Publishes a group's next list. Returns `None` if another node has already published that list number or a later one.
     pub(super) async fn publish(
         &self,
         segment: SegmentId,
@@ -317,13 +320,13 @@ impl Desk {
         self.lists.borrow_mut().remove(&segment);
         let archive = self.archive().await?;
         let counts = list::publish(&*archive, &self.group(segment), next.number, &next.document).await?;
-        // The list counts only if it went into the archive, and not into a mount point that was empty meanwhile.
+        // Check the marker again: the list is valid only if it reached the archive and not a temporarily empty mount point.
         self.identify(&*archive).await?;
         Ok(counts.then(|| self.note(segment, next)))
     }
 
-    /// Makes this node the keeper, if list `seen` is still the newest one (0: there is none). Its log begins above `from`: where
-    /// that is above the archived point there is a gap. `None` if another node was first.
+    /// Makes this node the group's keeper, provided that list `seen` (0 for none) is still the newest. Archiving resumes after
+    /// `from`, which leaves a gap if that is above the archived LSN. Returns `None` if another node claimed the group first.
     pub(crate) async fn claim(
         &self,
         segment: SegmentId,
@@ -347,11 +350,11 @@ impl Desk {
                 create_own(&*archive, &group.object(&run.object), bytes).await?;
                 list.push(run);
             }
-            // Without a list the volume may as well be older than its history.
+            // Without an earlier list, the volume may simply predate archiving, so do not warn.
             if number > 0 {
                 tracing::warn!(
                     ?segment, archived = %list.archived, %from,
-                    "no copy has the log behind the archived point any more: there is a gap in the history"
+                    "no segment retains the log after the last archived LSN: the archive has a gap"
                 );
             }
             (list.archived, list.sweeping) = (from, None);
@@ -360,13 +363,13 @@ impl Desk {
         self.publish(segment, Newest { number: number + 1, document: list }).await
     }
 
-    /// Begins a run of a group's log. Gives the pages of which an image is worth its bytes.
+    /// Starts a run from a group's log. Returns the pages that have enough records to justify an image.
     pub(crate) fn begin(&self, segment: SegmentId, log: &RunLog) -> Result<Vec<PageId>, HistoryError> {
         let ends = |newest: &Newest<List>| (newest.document.archived, newest.document.whole);
         let (from, whole) = self.lists.borrow().get(&segment).map(ends).ok_or(HistoryError::Superseded)?;
         let mut chain = Unbroken::to(whole.unwrap_or(Lsn::ZERO));
         let mut builder = RunBuilder::new(self.group(segment), from);
-        // While no other group is written, nothing has to be read to know that the volume is whole.
+        // While only group 0 is written, its own links show how far the whole volume is archived, without reading other groups.
         log.add_to(&mut builder, segment, |links| _ = chain.extend(links))?;
         let to = log.batches.last().map_or(from, |(_, last)| *last);
         let busy = builder.busy_pages(BUSY_BYTES);
@@ -375,7 +378,7 @@ impl Desk {
         Ok(busy)
     }
 
-    /// Adds images to the run, each with the LSN up to which it has all records of its page.
+    /// Adds page images to the run. Each comes with the LSN up to which it contains all records of its page.
     pub(crate) fn add_images(&self, images: &[(Page, Lsn)], of_sweep: bool) -> Result<(), HistoryError> {
         let mut draft = self.draft.borrow_mut();
         let draft = draft.as_mut().ok_or(HistoryError::Superseded)?;
@@ -388,8 +391,8 @@ impl Desk {
         Ok(())
     }
 
-    /// Stores the run, and makes the list that names it: `None` if another node has made that list. Also gives the bytes of the
-    /// run.
+    /// Stores the run and publishes a list that includes it. Returns the list's summary (`None` if another node published first)
+    /// and the run's size in bytes.
     pub(crate) async fn finish(
         &self,
         segment: SegmentId,
@@ -417,7 +420,7 @@ impl Desk {
         Ok((known, finished.bytes))
     }
 
-    /// Has the archive say what a volume is and what it is called, as it is now.
+    /// Writes the volume's current name and description to the archive.
     pub(super) async fn describe(&self, volume: VolumeId) -> Result<(), HistoryError> {
         let Some(describe) = &self.describe else { return Ok(()) };
         let Some(Described { about, epoch, renamed_at }) = describe(volume).await else { return Ok(()) };
@@ -427,7 +430,8 @@ impl Desk {
         Ok(list::describe(&*self.archive().await?, (self.cluster, volume), &about, sighting).await?)
     }
 
-    /// Says what the volume is, follows its chain through the runs of all groups, and has the list of group 0 say how far that came.
+    /// Updates the volume's description, follows the volume's log chain through the runs of all groups, and records in group 0's
+    /// list how far that chain is complete.
     pub(crate) async fn follow(&self, segment: SegmentId) -> Result<(), HistoryError> {
         let newest = self.lists.borrow().get(&segment).cloned();
         let Some(Newest { number, document: mut list }) = newest else { return Ok(()) };
@@ -445,16 +449,17 @@ impl Desk {
                 self.publish(segment, Newest { number: number + 1, document: list }).await?;
             }
             Ok(_) | Err(VolumeHistoryError::Unknown { .. }) => {}
-            // What is wrong with another group is not to keep this one from being archived.
+            // A problem with another group must not stop this group from being archived.
             Err(error) => {
-                tracing::warn!(?segment, %error, "it is not known how far the whole volume is archived")
+                tracing::warn!(?segment, %error, "cannot determine the LSN up to which the whole volume is archived")
             }
         }
         Ok(())
     }
 
-    /// Folds runs if that is due, drops those that nobody needs, and deletes what no list names any more. `None` if another node is
-    /// the keeper by now. While the log `is_hurried`, a large fold is put off: nothing is archived during one.
+    /// Performs archive maintenance: merges runs when due, drops expired runs, and deletes objects that no list refers to. Returns
+    /// `None` if another node has become the keeper. If `is_hurried` is set, large merges are postponed, because nothing is
+    /// archived during one.
     pub(crate) async fn tend(
         &self,
         segment: SegmentId,
@@ -482,7 +487,7 @@ impl Desk {
                     return self.publish(segment, Newest { number: number + 1, document: kept }).await;
                 }
             }
-            // Nothing of this node's is under way: it does one thing at a time.
+            // This node has no upload in progress, because it does one job at a time.
             clean(&*archive, &group, self.node, &BTreeSet::new(), now).await?;
             self.cleaned.borrow_mut().insert(segment, now);
         }
@@ -496,7 +501,7 @@ fn links_of(batch: &Batch, (from, to): (Lsn, Lsn)) -> impl Iterator<Item = Recor
     links.filter(move |links| from < links.lsn && links.lsn <= to)
 }
 
-/// Notes in a list how far the sweep came with the run `(from, to]`, whose images of it are no newer than `highest`.
+/// Records in `list` the sweep progress of the run `(from, to]`, whose sweep images are no newer than `highest`.
 fn note_sweep(list: &mut List, (from, to): (Lsn, Lsn), highest: Lsn, swept: &Swept) {
     let begins = Sweeping { from, next: PageId(0), highest: Lsn::ZERO };
     let Sweeping { from, highest: before, .. } = list.sweeping.take().unwrap_or(begins);

@@ -1,14 +1,16 @@
-//! What a copy does for the history of its group: whether it is the keeper, when a run ends, when it takes over. Pure.
+//! Pure scheduling logic for archiving: whether this segment is its group's keeper (the copy that archives), when it writes a run,
+//! and when it takes over from another keeper.
 //!
-//! The newest list in the archive names the keeper. Any full copy may make the next list and be the keeper from then on; that
-//! only one of them does is the archive's doing ([`sextant_history::list::publish`]). So a copy that takes over by mistake costs
-//! a list, and never log.
+//! The newest list in the archive names the keeper. Any full segment may publish the next list and so become the keeper, and the
+//! archive ensures that only one succeeds ([`sextant_history::list::publish`]). An unnecessary takeover therefore costs one list
+//! and never loses log.
 //!
-//! What must hold:
-//! - who archives has made the newest list, or read that it is its own;
-//! - a copy takes over when the keeper is down or has left the group. From a keeper that lives it takes over only where the archived
-//!   point has stood still although there was log above it, while the archive answered: else nobody could have moved it;
-//! - log that no copy has any more leaves a gap. So a copy whose log does not reach back lets the others go first.
+//! Invariants:
+//! - A segment archives only if it published the newest list, or read that the list names it.
+//! - A segment takes over when the keeper is down or has left the group. It takes over from a running keeper only if the archived
+//!   LSN has stalled despite pending log while the archive was reachable. During an archive outage no keeper could advance it.
+//! - Log that no segment retains leaves a gap. A segment whose log does not reach back to the archived LSN therefore lets the
+//!   others take over first.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -17,101 +19,102 @@ use std::time::Duration;
 
 use sextant_redo::{Lsn, NodeId, PageId};
 
-/// A run ends when it has so many bytes of log...
+/// A run is written once this many bytes of log have accumulated.
 pub(crate) const RUN_BYTES: u64 = 32 << 20;
-/// ...or its oldest log is so old. The rest of the promised minute is for writing it, or for another copy to take over.
+/// A run is written at the latest when its oldest log is this old. The rest of the promised minute is for writing it, or for
+/// another segment to take over.
 pub(crate) const RUN_TIME: Duration = Duration::from_secs(45);
-/// How long the archived point stands still before another copy takes over from a keeper that lives.
+/// How long the archived LSN must stall before another segment takes over from a running keeper.
 pub(crate) const STANDS_STILL: Duration = Duration::from_secs(180);
-/// The same while somebody waits for little log, which a keeper that works archives at once.
+/// The takeover timeout while a client waits for a small backlog, which a working keeper would archive immediately.
 const AWAITED: Duration = Duration::from_secs(10);
-/// Less log than this is little.
+/// A backlog below this size counts as small.
 pub(crate) const LITTLE_BYTES: u64 = 256 << 10;
-/// Log that comes within this time counts as equally old.
+/// The granularity of log arrival times.
 const ARRIVAL_STEP: Duration = Duration::from_secs(5);
-/// Times of arrival that are remembered.
+/// The maximum number of arrival times to remember.
 const ARRIVALS_MAX: usize = 64;
-/// Between two looks at the list while much log is held for want of knowing what is archived.
+/// The interval for rereading the list while much log is retained only because its archive status is unknown.
 const PRESSED: Duration = Duration::from_secs(10);
-/// A list that was read so lately is the newest one, as far as one can know.
+/// A list that was read within this time is assumed to be the newest.
 const FRESH: Duration = Duration::from_secs(15);
-/// Between two attempts, once some have failed.
+/// The maximum backoff after failures.
 const PAUSE_MAX: Duration = Duration::from_secs(10);
-/// The same while somebody waits.
+/// The maximum backoff after failures while a client waits for the archive.
 const PAUSE_AWAITED: Duration = Duration::from_secs(1);
 
-/// What a copy knows of its group's newest list.
+/// A summary of a group's newest archive list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Known {
     /// The list's number.
     pub(crate) number: u64,
-    /// The node that made it.
+    /// The node that published the list, and so archives the group.
     pub(crate) keeper: NodeId,
-    /// The last record that is in a run.
+    /// The LSN of the last archived record.
     pub(crate) archived: Lsn,
-    /// From which page on the next run has images of all pages; `None` while no sweep is due.
+    /// The page at which the next run continues the sweep over all pages. `None` while no sweep is due.
     pub(crate) sweeps_from: Option<PageId>,
-    /// No page of before can be had until a sweep has come round: that is not to wait for log.
+    /// Whether nothing can be restored until a sweep completes. If so, runs are written without waiting for log.
     pub(crate) needs_sweep: bool,
 }
 
-/// Log that the archive may lack, as a copy has it.
+/// A segment's view of the log that may not be archived yet.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Backlog {
-    /// Every live record above it is in the log here.
+    /// Every live record above this LSN is in the local log.
     pub(crate) log_start: Lsn,
-    /// Bytes of log above the archived point that nothing can void any more. They are counted up to [`RUN_BYTES`], and by who is
-    /// no keeper up to [`LITTLE_BYTES`].
+    /// Bytes of log above the archived LSN that can no longer be voided. Counting stops at [`RUN_BYTES`] on the keeper and at
+    /// [`LITTLE_BYTES`] on other segments.
     pub(crate) bytes: u64,
-    /// Where that log ends.
+    /// The LSN up to which log may be archived.
     pub(crate) end: Lsn,
-    /// The keeper that is known is down, or has left the group.
+    /// Whether the known keeper is down or has left the group.
     pub(crate) is_keeper_gone: bool,
-    /// Much log is kept here for the archive alone.
+    /// Whether this node retains much log only for the archive.
     pub(crate) is_pressed: bool,
-    /// Somebody waits for what there is.
+    /// Whether a client is waiting for the backlog to be archived.
     pub(crate) is_wanted: bool,
 }
 
-/// What to do.
+/// The next archiving step for a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Next {
-    /// Nothing now.
+    /// Do nothing for now.
     Rest,
     /// Read the newest list.
     Ask,
-    /// Make the next list, as the keeper. The next run begins at `from`: behind a gap, where that is above the archived point.
+    /// Become the keeper by publishing the next list.
     Claim {
-        /// See there.
+        /// The LSN after which the next run starts. If it is above the archived LSN, the archive gets a gap.
         from: Lsn,
     },
-    /// Archive what there is.
+    /// Archive the backlog as a run.
     Run,
 }
 
-/// See the module. Times are the host's.
+/// The archiving schedule of one segment. Times are by the host's clock.
 #[derive(Debug, Clone)]
 pub(crate) struct Duty {
     me: NodeId,
-    /// The newest list, as it was last read or made; `None` where there was none.
+    /// The newest list as last read or published, or `None` if there was none.
     known: Option<Known>,
-    /// Nothing has happened since that would have another one be the newest.
+    /// Whether `known` can be trusted: no failure or lost race has occurred since it was read.
     is_sure: bool,
     asked_at: Duration,
-    /// Since when there has been log above the archived point.
+    /// Since when the archived LSN has stalled with log above it.
     behind_since: Option<Duration>,
-    /// Since when somebody has waited for that log.
+    /// Since when a client has been waiting for the backlog.
     awaited_since: Option<Duration>,
-    /// When log came that is not known to be archived, and up to which LSN. The oldest first.
+    /// The arrival time and end LSN of log that is not known to be archived, oldest first.
     arrivals: VecDeque<(Duration, Lsn)>,
     failures: u32,
     failed_at: Duration,
-    /// Where the copy's log began and ended when the archive last lacked nothing of it, and nothing else was due.
+    /// The segment's log start and end when it was last fully archived with nothing else due.
     settled: Option<(Lsn, Lsn)>,
 }
 
 impl Duty {
-    /// That of node `me`, which has not read any list.
+    /// Creates the schedule for node `me`, which has not read any list yet.
     pub(crate) fn new(me: NodeId) -> Duty {
         let (known, behind_since, awaited_since, arrivals) = (None, None, None, VecDeque::new());
         let (asked_at, failed_at) = (Duration::ZERO, Duration::ZERO);
@@ -139,17 +142,17 @@ impl Duty {
         self.known
     }
 
-    /// True when the newest list that is known was made here.
+    /// Whether this node published the newest known list.
     pub(crate) fn is_keeper(&self) -> bool {
         self.known.is_some_and(|known| known.keeper == self.me)
     }
 
-    /// When the oldest log came that the archive lacks, as far as is known here.
+    /// Returns the arrival time of the oldest log that is not known to be archived.
     pub(crate) fn unarchived_since(&self) -> Option<Duration> {
         self.arrivals.front().map(|(at, _)| *at)
     }
 
-    /// How old that log is.
+    /// Returns the age of the oldest log that is not known to be archived.
     pub(crate) fn lag(&self, now: Duration) -> Duration {
         elapsed(self.unarchived_since(), now)
     }
@@ -168,7 +171,7 @@ impl Duty {
         }
     }
 
-    /// What to do now.
+    /// Decides the next archiving step.
     pub(crate) fn next(&mut self, now: Duration, copy: &Backlog) -> Next {
         let next = self.decide(now, copy);
         let is_done =
@@ -177,7 +180,7 @@ impl Duty {
         next
     }
 
-    /// True when [`Duty::next`] would rest, at any time, for a copy whose log begins and ends there.
+    /// Whether [`Duty::next`] would return `Rest` at any time, for a segment with this log start and end.
     pub(crate) fn is_settled(&self, log_start: Lsn, end: Lsn) -> bool {
         self.settled == Some((log_start, end))
     }
@@ -205,7 +208,7 @@ impl Duty {
             return if ends { Next::Run } else { Next::Rest };
         }
         let is_awaited = copy.bytes < LITTLE_BYTES && elapsed(self.awaited_since, now) >= AWAITED;
-        // A claim fails if the list that is known is not the newest one, so nothing has to be read first.
+        // A claim fails if the known list is outdated, so there is no need to reread the list first.
         if reaches_back && (copy.bytes > 0 || known.needs_sweep) && (copy.is_keeper_gone || is_awaited) {
             return Next::Claim { from: known.archived };
         }
@@ -218,10 +221,10 @@ impl Duty {
         if lag >= ask_again && since_asked >= ask_again { Next::Ask } else { Next::Rest }
     }
 
-    /// The newest list was read, or made here.
+    /// Records the newest list, which was just read or published.
     pub(crate) fn on_newest(&mut self, now: Duration, newest: Option<Known>) {
         let archived = |known: Option<Known>| known.map(|known| known.archived);
-        // While the archive did not answer nobody could move the point.
+        // Restart the stall timer after progress, and after failures: no keeper can advance while the archive is unreachable.
         if archived(newest) != archived(self.known) || self.failures > 0 {
             self.behind_since = None;
         }
@@ -233,12 +236,12 @@ impl Duty {
         self.settled = None;
     }
 
-    /// Another node has made the list that was to be made here.
+    /// Records that another node published the next list first.
     pub(crate) fn on_beaten(&mut self) {
         (self.is_sure, self.settled) = (false, None);
     }
 
-    /// Something went wrong, and it is not known how far it came.
+    /// Records that a step failed with an unknown outcome.
     pub(crate) fn on_failure(&mut self, now: Duration) {
         (self.is_sure, self.settled) = (false, None);
         self.failed_at = now;
@@ -266,12 +269,12 @@ mod tests {
         Some(Known { number: 1, keeper, archived: Lsn(archived), sweeps_from, needs_sweep })
     }
 
-    /// A copy with log from `log_start` on, of which so many bytes are not archived.
+    /// Returns a backlog with log from `log_start`, of which `bytes` are not archived.
     fn copy(log_start: u64, bytes: u64) -> Backlog {
         Backlog { log_start: Lsn(log_start), bytes, end: Lsn(90), ..Backlog::default() }
     }
 
-    /// A duty that has read this list at second 0.
+    /// Returns a schedule that read this list at second 0.
     fn duty(newest: Option<Known>) -> Duty {
         let mut duty = Duty::new(ME);
         assert_eq!(duty.next(at(0), &copy(0, 0)), Next::Ask);
@@ -279,7 +282,7 @@ mod tests {
         duty
     }
 
-    /// What is done in each second from `from` on, up to the first that is not rest.
+    /// Polls once per second starting at `from`, and returns the first step other than `Rest`, with its time.
     fn first_step(duty: &mut Duty, from: u64, copy: &Backlog) -> (u64, Next) {
         let step = |second| (second, duty.next(at(second), copy));
         (from..from + 10_000).map(step).find(|(_, next)| *next != Next::Rest).expect("it does something")
@@ -290,7 +293,7 @@ mod tests {
         let mut duty = duty(None);
         assert_eq!(duty.next(at(1), &copy(0, 0)), Next::Rest, "an empty group has no history");
         assert_eq!(duty.next(at(2), &copy(0, 1)), Next::Claim { from: Lsn(0) });
-        // The volume is older than its history, and idle.
+        // The volume predates archiving and is idle.
         assert_eq!(duty.next(at(3), &copy(70, 0)), Next::Claim { from: Lsn(70) });
         duty.on_beaten();
         assert_eq!(duty.next(at(3), &copy(70, 0)), Next::Ask);
@@ -329,7 +332,7 @@ mod tests {
     #[test]
     fn another_copy_takes_over_when_the_archived_point_stands_still() {
         let (mut follower, log) = (duty(list(OTHER, 50)), copy(40, 1));
-        // An hour without log is no standing still.
+        // An hour without new log does not count as a stall.
         assert_eq!(follower.next(at(3600), &copy(40, 0)), Next::Rest);
         assert_eq!(first_step(&mut follower, 3601, &log), (3781, Next::Ask));
         follower.on_newest(at(3781), list(OTHER, 60));

@@ -1,5 +1,5 @@
-//! What a run is made of, read here in the background: log that lies one behind the other on the disk, and images of pages as they
-//! are now. The foreground comes first: this pauses for as long as it works.
+//! Reads the contents of an archive run in the background: sequential log, and current page images. To favor foreground work,
+//! building images sleeps for as long as it has worked.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -15,17 +15,17 @@ use super::desk::{HistoryError, RunLog, Swept};
 use super::duty::{Known, RUN_BYTES};
 use super::{Keeper, archivable, safe};
 
-/// Log that is looked up and read at once: for so long no freed space is used again.
+/// Bytes of log read under one pin, which blocks the reuse of freed space meanwhile.
 const PART_BYTES: u64 = 1 << 20;
-/// Images made between two pauses.
+/// The number of page images built between pauses.
 const IMAGES_AT_ONCE: usize = 32;
-/// Images that a run has of the sweep, at least and at most: 512 KiB to 32 MiB.
+/// The minimum and maximum number of sweep images per run: 512 KiB to 32 MiB.
 const SWEEP_PAGES: (u64, u64) = (64, 4096);
-/// Runs in a day, in which a sweep is to come round.
+/// The number of runs per day, within which a sweep should complete.
 const RUNS_A_SWEEP: u64 = 24 * 60;
 
 impl Keeper {
-    /// Reads as much of the log in `(after, up_to]` as one run takes.
+    /// Reads the log in `(after, up_to]`, up to the size of one run.
     pub(super) async fn read_log(
         &self,
         id: SegmentId,
@@ -63,14 +63,14 @@ impl Keeper {
         Ok(part)
     }
 
-    /// A page as it is now, and the LSN up to which it has everything.
+    /// Builds the current image of a page. Also returns the LSN up to which it contains all records.
     async fn image(&self, segment: SegmentId, page: PageId) -> Result<(Page, Lsn), SegmentError> {
         let complete = self.node.store().segments().get(&segment).map(|slot| safe(&slot.segment));
         let complete = complete.ok_or(SegmentError::UnknownSegment { segment })?;
         Ok((self.node.page_at(segment, page, complete).await?, complete))
     }
 
-    /// Adds images of these pages to the run, up to the first that cannot be read. Says how many.
+    /// Adds images of `pages` to the run, stopping at the first unreadable page. Returns the number added.
     pub(super) async fn add_images(
         &self,
         id: SegmentId,
@@ -84,7 +84,7 @@ impl Keeper {
             for page in some {
                 match self.image(id, *page).await {
                     Ok(image) => images.push(image),
-                    // Scrubbing finds it, too, and has a peer replace it.
+                    // Scrubbing will also find this page and repair it from a peer.
                     Err(error) => {
                         tracing::warn!(segment = ?id, %page, %error, "a page cannot be archived yet");
                         break;
@@ -97,14 +97,15 @@ impl Keeper {
             if made < some.len() {
                 break;
             }
-            // Somebody who waits for the archive is foreground, too.
+            // Do not throttle while a client is waiting for the archive.
             host.sleep(if self.node.log.hold.is_wanted(id) { Duration::ZERO } else { host.now() - began })
                 .await;
         }
         Ok(added)
     }
 
-    /// Adds images of the next pages in turn, and says which; `None` if it is not their time.
+    /// Adds images of the sweep's next pages to the run, and returns their range. Returns `None` if no sweep is due or it made no
+    /// progress.
     pub(super) async fn sweep(
         &self,
         id: SegmentId,
@@ -130,7 +131,8 @@ impl Keeper {
         Ok((!pages.is_empty()).then_some(Swept { pages, is_round: false }))
     }
 
-    /// As many pages as there are bytes of log, and enough to come round in a day. While runs are full the log comes first.
+    /// Returns how many pages the next run sweeps: as many bytes as it has log, and enough to finish a sweep in a day. While runs
+    /// are full, the log has priority.
     fn pages_to_sweep(&self, id: SegmentId, known: &Known, log_bytes: u64) -> usize {
         let store = self.node.store();
         let blocks = store.segments().get(&id).map_or(0, |slot| slot.pages.map().numbers_from(0).count());
@@ -140,7 +142,7 @@ impl Keeper {
         wanted.clamp(SWEEP_PAGES.0, SWEEP_PAGES.1) as usize
     }
 
-    /// The pages from `from` on that were ever written, some of them, and where to go on.
+    /// Returns up to `limit` existing pages starting at `from`, and the page to continue at.
     async fn pages_from(
         &self,
         segment: SegmentId,
@@ -164,8 +166,8 @@ impl Keeper {
     }
 }
 
-/// Reads batches from memory, or a stretch of the log at a time from the disk. They are copies: the buffers that they come in belong
-/// to this thread. Whoever takes them checks them.
+/// Reads batches from the cache, or from disk in large sequential reads. Returns copies, because the read buffers belong to this
+/// thread. The caller must verify the checksums.
 async fn read_batches(log: &NodeLog, batches: &[StoredBatch]) -> Result<Vec<Bytes>, HistoryError> {
     let read = log.read_batches(batches, async |run| log.read_stretch(run.first()?, run.last()?).await).await;
     let copy = |(bytes, batch): (Option<Bytes>, &StoredBatch)| {

@@ -1,12 +1,12 @@
-//! Log that is kept only because the archive may lack it. Log files that no page and no tail needs any more are *released*; they
-//! are freed once the archive has what they hold.
+//! Retains log that may not be archived yet. A log file is *released* when no page and no tail segment needs it, and is freed once
+//! its contents are archived.
 //!
-//! What must hold:
-//! - a full copy frees no log above the point that it knows to be archived, unless it holds too much: more bytes than it may, more
-//!   batches than memory has room for, or anything while the device is short of space. Commits go on in any case;
-//! - released log does not count for the log's budget: pages would be made of newer log for nothing.
+//! Invariants:
+//! - A full segment frees no log above the LSN that it knows to be archived, unless it holds too much: more bytes than allowed,
+//!   more batches than fit in memory, or any at all while the disk is short of space. Commits continue in every case.
+//! - Released log does not count toward the log budget, since that would needlessly materialize newer log.
 //!
-//! Without an archive nothing is held, and released log is freed at once.
+//! Without an archive, released log is freed immediately.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,40 +18,40 @@ use super::report::Report;
 use crate::core::Store;
 use crate::node::NodeOptions;
 
-/// See the module.
+/// Tracks which log files are retained only for the archive.
 #[derive(Debug, Default)]
 pub(crate) struct ArchiveHold {
     /// Bytes of released log that may be held; 0 without an archive.
     bytes_max: Cell<u64>,
-    /// The device is short of space.
+    /// Whether the disk is short of space.
     no_space: Cell<bool>,
     /// Log files below this one are released.
     released: Cell<u32>,
-    /// Batches in them, of which memory holds an entry each.
+    /// The number of batches in released files. Each has an entry in memory.
     batches: Cell<usize>,
-    /// Up to where groups are archived, as far as is known here.
+    /// The LSN up to which each group is known to be archived.
     archived: RefCell<BTreeMap<SegmentId, Lsn>>,
-    /// What may be freed was not looked at since something changed.
+    /// Whether the freeable range must be recomputed.
     is_changed: Cell<bool>,
-    /// Groups whose log somebody waits for.
+    /// The groups for which a client is waiting until their log is archived.
     wanted: RefCell<BTreeSet<SegmentId>>,
     asked: Notify,
-    /// What operators are told.
+    /// The archive status reported to operators.
     pub(crate) report: RefCell<Report>,
 }
 
 impl ArchiveHold {
-    /// From now on there is an archive, and so much released log is held for it.
+    /// Enables retention of up to `bytes_max` bytes of released log for the archive.
     pub(crate) fn begin(&self, bytes_max: u64) {
         self.bytes_max.set(bytes_max);
     }
 
-    /// True while log is held for an archive.
+    /// Whether archiving is enabled, so that log is retained for it.
     pub(crate) fn is_on(&self) -> bool {
         self.bytes_max.get() > 0
     }
 
-    /// Log files below this one are held for the archive alone, as far as they are still there.
+    /// Returns the file number below which any remaining log is retained only for the archive.
     pub(crate) fn released(&self) -> u32 {
         self.released.get()
     }
@@ -61,19 +61,19 @@ impl ArchiveHold {
         self.batches.get()
     }
 
-    /// Nothing else here needs the log below `file`.
+    /// Records that only the archive can still need the log below `file`.
     pub(crate) fn release(&self, file: u32, store: &Store) {
         self.released.set(self.released.get().max(file));
         self.count(store);
         self.is_changed.set(true);
     }
 
-    /// Released log was freed.
+    /// Recounts the batches in released files.
     pub(crate) fn count(&self, store: &Store) {
         self.batches.set(store.batches_below(self.released.get()));
     }
 
-    /// Somebody waits until the archive has what there is of a group's log.
+    /// Requests that a group's current log be archived now, because a client is waiting.
     pub(crate) fn ask(&self, segment: SegmentId) {
         if self.is_on() {
             self.wanted.borrow_mut().insert(segment);
@@ -81,34 +81,34 @@ impl ArchiveHold {
         }
     }
 
-    /// Resolves when somebody has asked since the last call.
+    /// Resolves when archiving has been requested since the last call.
     pub(crate) async fn asked(&self) {
         self.asked.notified().await;
     }
 
-    /// Whether somebody waits for this group's log.
+    /// Whether a client is waiting for this group's log to be archived.
     pub(crate) fn is_wanted(&self, segment: SegmentId) -> bool {
         self.wanted.borrow().contains(&segment)
     }
 
-    /// What there was of a group's log is archived: nobody waits for it any more.
+    /// Clears a group's archiving request, once its backlog is archived.
     pub(crate) fn served(&self, segment: SegmentId) {
         self.wanted.borrow_mut().remove(&segment);
     }
 
-    /// The archive has a group's log up to here.
+    /// Records that a group's log is archived up to `point`.
     pub(crate) fn archived(&self, segment: SegmentId, point: Lsn) {
         if self.archived.borrow_mut().insert(segment, point) != Some(point) {
             self.is_changed.set(true);
         }
     }
 
-    /// Whether the device is short of space.
+    /// Sets whether the disk is short of space.
     pub(crate) fn set_no_space(&self, no_space: bool) {
         self.no_space.set(no_space);
     }
 
-    /// True while so much is held that it is worth knowing soon what is archived. `first` is the first log file that is there.
+    /// Whether so much log is retained that the archived LSN should be refreshed soon. `first` is the oldest existing log file.
     pub(crate) fn is_pressed(&self, first: u32, options: &NodeOptions) -> bool {
         self.files_held(first) > self.files_max(options) / 4
             || self.batches.get() > options.pending_records_max / 4
@@ -122,7 +122,7 @@ impl ArchiveHold {
         u32::try_from(self.bytes_max.get() / options.log_file_bytes).unwrap_or(u32::MAX)
     }
 
-    /// Log files below this one may be freed, of which `first` is the first that is there.
+    /// Returns the file number below which log may be freed. `first` is the oldest existing log file.
     pub(crate) fn free_to(&self, first: u32, store: &Store, options: &NodeOptions) -> u32 {
         let (released, held) = (self.released.get(), self.files_held(first));
         let may_hold = if self.no_space.get() {
@@ -137,12 +137,12 @@ impl ArchiveHold {
         archived.min(released).max(too_much).max(first)
     }
 
-    /// What may be freed is to be looked at again: it could not be freed.
+    /// Forces the freeable range to be recomputed, after an attempt to free it failed.
     pub(crate) fn look_again(&self) {
         self.is_changed.set(true);
     }
 
-    /// The first log file, not below `first`, with something that the archive may lack.
+    /// Returns the first log file, at or after `first`, that may hold unarchived log.
     fn first_held(&self, first: u32, store: &Store) -> u32 {
         let archived = self.archived.borrow();
         let mut held = u32::MAX;

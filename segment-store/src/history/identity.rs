@@ -1,5 +1,5 @@
-//! Which archive a storage node has written to. The node remembers the archive's marker in its data folder, so that it does not take an
-//! empty mount point for a new archive after a restart either.
+//! Remembers which archive a storage node has written to. The archive's marker is stored in the data folder, so that the node does
+//! not mistake an empty mount point for a new archive, even after a restart.
 
 use std::cell::Cell;
 use std::fs::{self, File};
@@ -12,19 +12,20 @@ use sextant_redo::ClusterId;
 
 use super::desk::HistoryError;
 
-/// Two lines: the marker, and the address of the archive. Another address in the configuration is another archive.
+/// The marker file, with two lines: the marker and the archive's address. If the configured address differs, the marker is
+/// ignored.
 const FILE: &str = "archive-marker";
 
-/// The marker that a node knows.
+/// The archive marker that this node expects.
 #[derive(Debug, Default)]
 pub(crate) struct Identity {
     known: Cell<Option<Marker>>,
-    /// Where it is remembered, and the archive's address.
+    /// The path of the marker file, and the archive's address.
     stored: Option<(PathBuf, String)>,
 }
 
 impl Identity {
-    /// Reads what a data folder remembers of the archive at `address`.
+    /// Loads the stored marker for the archive at `address` from the data folder.
     pub(crate) fn load(data: &Path, address: &str) -> io::Result<Identity> {
         let path = data.join(FILE);
         let text = match fs::read(&path) {
@@ -36,7 +37,7 @@ impl Identity {
         Ok(Identity { known, stored: Some((path, address.to_owned())) })
     }
 
-    /// Fails unless the archive has a marker that this node accepts. A node that knows none may create `fresh`.
+    /// Checks that the archive has a marker that this node accepts. A node that knows no marker yet may create `fresh`.
     pub(crate) async fn check(
         &self,
         archive: &dyn Archive,

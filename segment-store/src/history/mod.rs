@@ -1,25 +1,26 @@
-//! The history of the groups that have a full copy here: one of the copies, the keeper, writes the group's log and images of its
-//! pages to an archive, and all of them keep the log that the archive lacks.
+//! Archiving for point-in-time recovery. One full segment of each protection group, the *keeper*, writes the group's log and page
+//! images to the archive, and all full segments retain the log that is not archived yet. Data is archived in objects called
+//! *runs*, and a numbered *list* names a group's runs.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `duty` | what a copy does next, decided without a clock or a file |
-//! | `gather` | log and page images for a run, read in the background |
-//! | `desk`, `clerk` | runs and lists made, stored and folded, on a thread of their own |
-//! | `past` | what a volume is, and how much of its past is kept |
-//! | `audit` | missing and damaged objects are found and repaired |
+//! | `archive_schedule` | decides a segment's next step, without clock or I/O |
+//! | `gather` | reads log and page images for a run in the background |
+//! | `archive_writer`, `archive_worker` | build, store and merge runs and lists on a separate thread |
+//! | `retention_policy` | volume descriptions and the retention window |
+//! | `audit` | finds and repairs missing or damaged objects |
 //! | `identity` | the marker of the archive that this node writes to |
-//! | `report` | what operators are told |
-//! | `hold` | log that is kept for the archive alone |
+//! | `report` | the archive status for operators |
+//! | `hold` | retains log for the archive |
 //!
-//! What must hold:
-//! - runs have only what nothing can void: log at or below a VDL that was told to this copy, as its truncation list left it;
-//! - log counts as archived only once the list that names its run counts, or was read;
-//! - of an encrypted volume nothing is archived plain: a node that has no key for the archive leaves it to others;
-//! - no append and no read waits for any of this.
+//! Invariants:
+//! - Runs contain only log that can never be voided: live records at or below a VDL reported to this segment.
+//! - Log counts as archived only once the list that names its run has been published or read.
+//! - An encrypted volume is never archived in plaintext. A node without the archive key leaves it to other nodes.
+//! - No append or read waits for archiving.
 //!
-//! Copies learn how far the archive is from the archive itself. That is not written to the node's own disk: after a start all
-//! log is held until the newest list was read.
+//! Segments learn the archived LSN from the archive itself and do not store it locally. After a restart, all log is retained until
+//! the newest list has been read.
 
 mod audit;
 mod clerk;
@@ -60,41 +61,41 @@ use report::Report;
 
 pub(crate) use hold::ArchiveHold;
 
-/// Between two looks at all copies.
+/// The interval between checks of all segments.
 const LOOK: Duration = Duration::from_secs(1);
-/// Steps for one copy in one look: reading the list, claiming it and a run need no pause between them.
+/// The maximum steps per segment in one check, so that reading the list, claiming it and writing a run need no pause between them.
 const STEPS: usize = 4;
-/// Between two audits of the archive.
+/// The interval between audits of the archive.
 const AUDIT: Duration = Duration::from_secs(10);
-/// Groups that one audit looks at, and bytes of their runs that it reads.
+/// The maximum number of groups per audit, and (`AUDIT_BYTES`) the bytes of their runs that it reads.
 const AUDIT_GROUPS: usize = 16;
 const AUDIT_BYTES: u64 = 16 << 20;
-/// Log is held for the archive only while so large a part of the device is free: one in so many bytes.
+/// Log is retained for the archive only while more than 1/`FREE_SHARE` of the disk is free.
 const FREE_SHARE: u64 = 20;
 
-/// See the module.
+/// The task that archives the groups of which this node has a full segment.
 pub(crate) struct Keeper {
     node: Rc<Node>,
     clerk: Clerk,
     duties: RefCell<BTreeMap<SegmentId, Duty>>,
-    /// The archive cannot be used, or something here not be read for it.
+    /// The current archiving outage: the archive is unusable, or local data cannot be read.
     trouble: Outage,
-    /// Who says which nodes are down. Without it a keeper is replaced only when the archive stands still.
+    /// The source of node liveness. Without it, a keeper is replaced only when archiving stalls.
     peers: Option<Rc<TcpPeers>>,
-    /// When the next audit is due; `None` where there are none.
+    /// When the next audit is due, or `None` if audits are disabled.
     audit_due: Cell<Option<Duration>>,
     /// The last group that was audited.
     audited: Cell<Option<SegmentId>>,
 }
 
-/// How a node keeps the history.
+/// A node's archiving options.
 struct Options {
-    /// Bytes of log that may be held for the archive alone.
+    /// The maximum bytes of log to retain only for the archive.
     hold_bytes: u64,
     /// Whether the device has space to spare.
     has_room: Box<dyn Fn() -> bool>,
     peers: Option<Rc<TcpPeers>>,
-    /// Whether the archive is checked and repaired. A simulator's keepers do not: that would hide the faults that it puts in.
+    /// Whether to audit and repair the archive. The simulator disables this, because it would hide the injected faults.
     audits: bool,
 }
 
@@ -104,21 +105,21 @@ impl Options {
     }
 }
 
-/// What keeping a history takes besides a node, where the configuration does not say it: in a simulator.
+/// The archiving setup for a node that has no configuration file, as in a simulator.
 pub struct Keeping {
-    /// Where it is kept.
+    /// The archive to write to.
     pub archive: Rc<dyn Archive>,
     /// Unix time in seconds.
     pub clock: Box<dyn Fn() -> u64>,
-    /// Another number at each start.
+    /// A random seed, which must differ at each startup.
     pub random: u64,
-    /// Bytes of log that may be held for the archive alone.
+    /// The maximum bytes of log to retain only for the archive.
     pub hold_bytes: u64,
-    /// Says what a volume is, and how much of its past is kept.
+    /// Returns a volume's description, including its retention window.
     pub describe: Box<dyn Fn(VolumeId) -> Option<About>>,
 }
 
-/// Keeps the history of a node's groups, by tasks of the node's own host.
+/// Starts archiving a node's groups, using only tasks on the node's own host.
 pub fn keep(node: &Rc<Node>, keeping: Keeping) {
     let Keeping { archive, clock, random, hold_bytes, describe } = keeping;
     let of = (node.identity.cluster, node.identity.node);
@@ -129,22 +130,22 @@ pub fn keep(node: &Rc<Node>, keeping: Keeping) {
     Keeper::start(node, clerk, Options::holding(hold_bytes));
 }
 
-/// Keeps the history of this node's groups in the archive that the configuration names, if it names one. An archive that cannot be
-/// reached now is tried again; one that never can is an error.
+/// Starts archiving this node's groups, if an archive is configured. An unreachable archive is retried, but an invalid address is
+/// an error.
 pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>) -> Result<(), NodeError> {
     let Some(address) = config.archive.clone() else { return Ok(()) };
     if address.contains("://") && !address.starts_with("file:") {
         let wrong = |error: ArchiveError| NodeError::Config { what: format!("`archive`: {error}") };
         open(&address).map_err(wrong)?;
     }
-    tracing::info!(archive = address, "the history of this node's groups is kept there");
+    tracing::info!(archive = address, "archiving is enabled for this node's protection groups");
     let of = (node.identity.cluster, node.identity.node);
     let random = RandomState::new().build_hasher().finish();
     let (meta, hours) = (MetaClient::new(config.meta.clone()), config.history_hours);
     let may_be_encrypted = node.context.disk.is_encrypted();
     let identity = Identity::load(&config.data, &address).map_err(NodeError::Runtime)?;
     node.context.host.spawn(Box::pin(past::adopt_branches(meta.clone(), may_be_encrypted)));
-    // The archive's thread has a runtime of its own, and so connections of its own.
+    // The archive thread has its own runtime, so it needs its own connections.
     let meta = MetaClient::new(config.meta.clone());
     let desk = move || {
         let desk = Desk::new(of, opener(address), Box::new(unix_time), random).identifying(identity);
@@ -195,7 +196,7 @@ impl Keeper {
         self.node.log.hold.report.borrow_mut()
     }
 
-    /// Looks after one copy after the other until the node fails.
+    /// Processes the segments in turn until the node fails.
     async fn run(self: Rc<Self>) {
         while !self.node.context.has_failed() {
             self.report().set_active(self.now());
@@ -227,7 +228,7 @@ impl Keeper {
         }
     }
 
-    /// The copies for which something may be due. Those that somebody waits for come first.
+    /// Returns the segments that may have work due, starting with those that a client is waiting for.
     fn unsettled(&self) -> Vec<SegmentId> {
         let (store, duties, hold) = (self.node.store(), self.duties.borrow(), &self.node.log.hold);
         let mut duties = duties.iter().peekable();
@@ -261,7 +262,7 @@ impl Keeper {
         let mut budget = AUDIT_BYTES;
         for id in kept.into_iter().take(AUDIT_GROUPS) {
             let outcome = self.audit(id, &mut budget).await;
-            // An audit that finds nothing has only read: it does not show that the archive can be written.
+            // A clean audit has only read the archive, so it does not prove that writes work.
             self.conclude(id, if matches!(outcome, Ok(Some(_))) { Next::Ask } else { Next::Run }, outcome);
             self.audited.set(Some(id));
             if budget == 0 {
@@ -270,7 +271,7 @@ impl Keeper {
         }
     }
 
-    /// Does what is due for one copy. True if more may be due at once.
+    /// Performs the due steps for one segment. Returns true if more may be due immediately.
     async fn look(&self, id: SegmentId) -> bool {
         for _ in 0..STEPS {
             let Some((next, known)) = self.next(id) else { return false };
@@ -287,7 +288,7 @@ impl Keeper {
             };
             let is_done = matches!(outcome, Ok(Some(_)));
             self.conclude(id, next, outcome);
-            // Other groups have their turn between two runs.
+            // Yield to the other groups after each run.
             if next == Next::Run {
                 return is_done;
             }
@@ -295,7 +296,7 @@ impl Keeper {
         false
     }
 
-    /// Takes note of how a step ended.
+    /// Records the outcome of a step.
     fn conclude(&self, id: SegmentId, step: Next, outcome: Result<Option<Known>, HistoryError>) {
         let (now, mut duties) = (self.now(), self.duties.borrow_mut());
         self.report().set_active(now);
@@ -308,7 +309,7 @@ impl Keeper {
                 if step != Next::Ask {
                     self.report().set_failing(Some(id), now, None);
                     if self.trouble.end() {
-                        tracing::info!("the archive is written again");
+                        tracing::info!("archiving resumed");
                     }
                 }
             }
@@ -325,11 +326,11 @@ impl Keeper {
     fn warn(&self, error: &HistoryError) {
         METRICS.error("archive");
         if self.trouble.begin(self.now()) {
-            tracing::warn!(%error, "the archive is not written: log is held for it, and nothing else waits");
+            tracing::warn!(%error, "archiving failed; unarchived log is retained, and reads and writes are not affected");
         }
     }
 
-    /// What is due for a copy, and the newest list that it knows. `None` for one that cannot keep a history now.
+    /// Returns a segment's next step and the newest list that it knows, or `None` if the segment cannot archive now.
     fn next(&self, id: SegmentId) -> Option<(Next, Option<Known>)> {
         let now = self.now();
         let mut duties = self.duties.borrow_mut();
@@ -339,7 +340,7 @@ impl Keeper {
         if let Some(known) = duty.known() {
             METRICS.archived(id, known.archived, duty.lag(now));
         }
-        // Other copies read the list seldom, so they do not know what it lacks.
+        // Segments other than the keeper rarely read the list, so they do not know the real backlog.
         let is_responsible = duty.is_keeper() || duty.known().is_none();
         self.report().set_unarchived(id, duty.unarchived_since().filter(|_| is_responsible));
         if next == Next::Rest && !duty.is_failing() {
@@ -380,10 +381,10 @@ impl Keeper {
         Some(Backlog { log_start, bytes, end: safe(segment), is_keeper_gone, is_pressed, is_wanted })
     }
 
-    /// Archives the next run. `None` if another node is the keeper by now.
+    /// Archives the next run. Returns `None` if another node has become the keeper.
     async fn archive(&self, id: SegmentId, known: Option<Known>) -> Result<Option<Known>, HistoryError> {
         let mut known = known.ok_or(HistoryError::Superseded)?;
-        // Whoever waits for this run is about to rely on the earlier ones, too.
+        // The client that waits for this run will also rely on the earlier runs, so audit them first.
         if self.audit_due.get().is_some() && self.node.log.hold.is_wanted(id) {
             let Some(audited) = self.audit(id, &mut 0).await? else { return Ok(None) };
             known = audited;
@@ -402,7 +403,7 @@ impl Keeper {
         METRICS.archive_written.inc_by(bytes);
         let Some(made) = made else { return Ok(None) };
         let is_hurried = log_bytes >= RUN_BYTES || self.node.log.hold.is_wanted(id);
-        // Whatever becomes of the rest.
+        // Record the progress now, even if the remaining steps fail.
         self.node.log.hold.archived(id, made.archived);
         if log_bytes < RUN_BYTES {
             self.node.log.hold.served(id);
@@ -414,7 +415,7 @@ impl Keeper {
     }
 }
 
-/// Nothing at or below it can become void any more, and all of it is here.
+/// Returns the LSN up to which the segment's log is complete and can no longer be voided.
 fn safe(segment: &Segment) -> Lsn {
     segment.vdl().min(segment.scl())
 }
@@ -425,7 +426,7 @@ fn archivable(segment: &Segment, after: Lsn) -> impl Iterator<Item = &StoredBatc
     segment.chain().above(after).take_while(move |batch| batch.last <= safe)
 }
 
-/// Ends the holding of log as long as the device is short of space.
+/// Disables log retention for the archive while the disk is short of space.
 async fn watch_space(node: Rc<Node>, has_room: Box<dyn Fn() -> bool>) {
     while !node.context.has_failed() {
         let is_full = node.preallocator.no_space.is_on() || node.pages.device_full_for().is_some();

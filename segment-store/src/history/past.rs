@@ -1,8 +1,8 @@
-//! How much of a volume's past is kept, and what the archive says of the volume itself: its name and shape, without which nothing
-//! could be restored once the cluster is gone.
+//! Archive retention and volume descriptions. The archive stores each volume's name and geometry, which a restore needs if the
+//! cluster is gone.
 //!
-//! The keeper of group 0 describes the volume. Every keeper drops the runs of its group that nobody needs, by what the archive says:
-//! the window of the description, the seconds of group 0, and the marks of points that are kept.
+//! The keeper of group 0 writes the description. Every keeper drops its group's expired runs, based on data in the archive: the
+//! retention window in the description, the timestamps of group 0's runs, and the marks of retained restore points.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -17,13 +17,14 @@ use sextant_history::volume::VolumeHistory;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo, renamed_at_ms};
 use sextant_redo::{Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
 
-/// Points are given up so many seconds after their window: who was told just before that one can be had has time to mark it.
+/// Restore points expire this many seconds after leaving the window, so that a client that just selected one has time to mark it
+/// as retained.
 const GRACE_S: u64 = 3600;
 
-/// Says whether a volume is encrypted.
+/// A callback that looks up whether a volume is encrypted.
 pub(crate) type IsEncrypted = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Result<bool, MetaError>>>;
 
-/// Asks the metadata service.
+/// Returns an encryption lookup that queries the metadata service.
 pub(crate) fn asker(meta: MetaClient) -> IsEncrypted {
     Box::new(move |volume| {
         let meta = meta.clone();
@@ -31,12 +32,12 @@ pub(crate) fn asker(meta: MetaClient) -> IsEncrypted {
     })
 }
 
-/// What a volume is now.
+/// A volume's current description and epoch.
 #[derive(Debug, Clone)]
 pub(crate) struct Described {
     pub(crate) about: About,
     pub(crate) epoch: VolumeEpoch,
-    /// When it got its name from another volume (Unix time in microseconds), if it did and that is known.
+    /// When the volume took its name from another volume (Unix time in microseconds), if known.
     pub(crate) renamed_at: Option<u64>,
 }
 
@@ -46,10 +47,10 @@ impl From<About> for Described {
     }
 }
 
-/// Tells what a volume is; `None` where nobody can say.
+/// A callback that returns a volume's description, or `None` if it is unavailable.
 pub(crate) type Describer = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Option<Described>>>;
 
-/// Asks the metadata service, and keeps so many hours of each volume's past.
+/// Returns a describer that queries the metadata service and reports a retention window of `window_h` hours.
 pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
     // An exchange of names raises the epoch, so the events are read once for each epoch.
     let renamed = Rc::new(RefCell::new(BTreeMap::<VolumeId, (VolumeEpoch, Option<u64>)>::new()));
@@ -74,8 +75,8 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
     })
 }
 
-/// Has the cluster use branches as soon as every process knows them. That takes an answer from each, so the first clone or restore would
-/// be refused if it had to do this while a zone is down.
+/// Enables the branches feature for the cluster as soon as every process supports it. Enabling needs a reply from each process, so
+/// leaving it to the first clone or restore would make that fail while a zone is down.
 pub(crate) async fn adopt_branches(meta: MetaClient, encrypts: bool) {
     let feature = if encrypts { Feature::EncryptedBranches } else { Feature::Branches };
     let mut pause = Duration::from_millis(100);
@@ -85,8 +86,8 @@ pub(crate) async fn adopt_branches(meta: MetaClient, encrypts: bool) {
     }
 }
 
-/// What is needed of the volume that `group` belongs to, whose newest list is `list`. `None` as long as the archive does not say how
-/// much is kept. `now` is Unix time in seconds.
+/// Returns what must be retained of the volume that `group` belongs to, or `None` while the archive does not specify a retention
+/// window. `list` is the group's newest list, and `now` is Unix time in seconds.
 pub(crate) async fn needs(
     archive: &dyn Archive,
     group: Group,
@@ -110,10 +111,11 @@ pub(crate) async fn needs(
     Ok(Some(Needs { floor, points: marks(&folder) }))
 }
 
-/// The point up to which a group that has lost the log up to `lost` is known to have no record behind those in `list`, its newest one.
+/// For a group that has lost its log up to `lost`, returns the highest LSN up to which it is known to have no records beyond those
+/// in `list`, its newest list.
 ///
-/// A group that is seldom written was archived long ago, and serves all points since. They would be gone with a gap that began there,
-/// those of branches among them.
+/// A rarely written group was last archived long ago, and that state serves every restore point since. A gap starting there would
+/// invalidate all those points, including those of branches.
 pub(crate) async fn idle_until(
     archive: &dyn Archive,
     group: Group,
@@ -121,7 +123,8 @@ pub(crate) async fn idle_until(
     now: u64,
 ) -> Result<Option<Lsn>, DocumentError> {
     let Some(Needs { floor, mut points }) = needs(archive, group, list, now).await? else { return Ok(None) };
-    // All groups were archived up to a point when it was marked. The volume's chain shows more, unless it was taken up behind a gap.
+    // When a point was marked, all groups were archived up to it. The volume's chain can prove a later point, unless it was
+    // resumed after a gap.
     let followed = async {
         let history = VolumeHistory::open(archive, (group.cluster, group.segment.volume)).await?;
         let is_unbroken = history.joined_from() <= floor.max(list.archived);
@@ -129,13 +132,14 @@ pub(crate) async fn idle_until(
     };
     match followed.await {
         Ok(newest) => points.extend(newest),
-        // What is wrong with another group is not to keep this one from being archived.
-        Err(error) => tracing::warn!(%group, %error, "it is not known how far the whole volume is archived"),
+        // A problem with another group must not stop this group from being archived.
+        Err(error) => tracing::warn!(%group, %error, "cannot determine the LSN up to which the whole volume is archived"),
     }
     Ok(points.into_iter().filter(|point| list.archived < *point && *point < lost).max())
 }
 
-/// The lowest point that a second from `oldest` on may mean. Where nothing was written since, the newest one.
+/// Returns the lowest LSN that a restore to Unix time `oldest` or later can need. If nothing was written since, this is the
+/// archived LSN.
 fn floor(first_group: &List, oldest: u64) -> Lsn {
     let is_of_window = |seconds: [u32; 2]| u64::from(seconds[1]) >= oldest;
     let run = first_group.runs.iter().find(|run| run.seconds.is_some_and(is_of_window));

@@ -1,4 +1,4 @@
-//! What a storage node tells operators about its archive, on /health and /metrics.
+//! The archive status that a storage node reports on /health and /metrics.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,26 +8,26 @@ use sextant_redo::SegmentId;
 
 use crate::metrics::METRICS;
 
-/// A failure that lasts so long is no passing one.
+/// A failure is reported once it has lasted this long.
 const AWAY: Duration = Duration::from_secs(5);
-/// Log is archived within a minute. After twice that time the archive is behind.
+/// The archive is reported as lagging after this time, which is twice the one minute within which log is normally archived.
 const BEHIND: Duration = Duration::from_secs(120);
 
-/// For so long it is reported that times were lost for good.
+/// How long a permanent loss of restore points stays in the report.
 const LOSS_REPORTED: Duration = Duration::from_secs(3600);
 
-/// The state of the archive as this node sees it. Times are the host's.
+/// The state of the archive as this node sees it. Times are by the host's clock.
 #[derive(Debug, Default)]
 pub(crate) struct Report {
     /// Since when, and why, work for a group fails. `None` stands for the check of the archive's marker.
     failing: BTreeMap<Option<SegmentId>, (Duration, String)>,
-    /// Since when a group's objects are damaged or missing, and which.
+    /// Since when a group has had damaged or missing objects, and a description.
     damaged: BTreeMap<SegmentId, (Duration, String)>,
-    /// When a run was last lost that could not be made again, and which.
+    /// The time and description of the last lost run that could not be rebuilt.
     lost: Option<(Duration, String)>,
-    /// When the oldest log came that the archive lacks, for the groups that this node archives.
+    /// The arrival time of the oldest unarchived log of each group that this node archives.
     unarchived: BTreeMap<SegmentId, Duration>,
-    /// When a step for the archive last ended. `None` without an archive.
+    /// When the last archiving step ended. `None` without an archive.
     active: Option<Duration>,
 }
 
@@ -62,14 +62,14 @@ impl Report {
         }
     }
 
-    /// Forgets copies that are gone.
+    /// Removes the entries of segments that no longer exist.
     pub(super) fn retain(&mut self, exists: impl Fn(&SegmentId) -> bool) {
         self.failing.retain(|segment, _| segment.as_ref().is_none_or(&exists));
         self.damaged.retain(|segment, _| exists(segment));
         self.unarchived.retain(|segment, _| exists(segment));
     }
 
-    /// Sets the gauges, and gives the problems for /health: at most one of each kind. Null without an archive.
+    /// Updates the gauges and returns the problems for /health, at most one of each kind. Returns null without an archive.
     pub(crate) fn publish(&self, now: Duration) -> Value {
         let Some(active) = self.active else { return Value::Null };
         let silent =

@@ -1,4 +1,4 @@
-//! Nodes in virtual time, and an archive in memory with its faults.
+//! Archiving tests with nodes in virtual time and an in-memory archive with fault injection.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -28,7 +28,7 @@ const GROUP: Group = Group { cluster: IDENTITY.cluster, segment: SEGMENT };
 /// Pages that the writer changes.
 const PAGES: u64 = 40;
 
-/// Copies of a group whose nodes keep its history, with one clock.
+/// The copies of one group, on nodes that archive it and share a clock.
 struct Copies {
     archive: Rc<MemoryArchive>,
     clock: Clock,
@@ -51,7 +51,7 @@ impl Copies {
         Copies { archive, clock, nodes, writer: Writer::new(1), written: 0 }
     }
 
-    /// Has a node keep the history from now on.
+    /// Starts archiving on a node.
     fn keep(&self, node: &Rc<Node>) {
         let keeping = Keeping {
             archive: self.archive.clone(),
@@ -63,7 +63,7 @@ impl Copies {
         keep(node, keeping);
     }
 
-    /// The same, for an encrypted volume and with these keys.
+    /// Starts archiving an encrypted volume on a node with these keys.
     fn keep_encrypted(&self, node: &Rc<Node>, keys: &[u8]) {
         let archive: Rc<dyn Archive> = Rc::new(with_keys(&self.archive, keys));
         let of = (IDENTITY.cluster, node.identity.node);
@@ -73,7 +73,7 @@ impl Copies {
         Keeper::start(node, clerk, Options::holding(1 << 30));
     }
 
-    /// The same with the check of the marker and with audits, as outside a simulator.
+    /// Starts archiving with marker checks and audits, as in production.
     fn keep_audited(&self, node: &Rc<Node>) {
         let archive: Rc<dyn Archive> = self.archive.clone();
         let desk = Desk::new(
@@ -86,7 +86,7 @@ impl Copies {
         Keeper::start(node, clerk, Options { audits: true, ..Options::holding(1 << 30) });
     }
 
-    /// Waits until the archive has every page as of the durable point again, and gives its list.
+    /// Waits until every page can again be restored as of the durable LSN, and returns the list.
     async fn repaired(&self) -> List {
         for _ in 0..20_000 {
             tokio::task::yield_now().await;
@@ -100,7 +100,7 @@ impl Copies {
         panic!("it is not repaired: {:?}", verify(&*self.archive, GROUP).await);
     }
 
-    /// Writes so many batches to all copies; each says that all before it are durable.
+    /// Writes `count` batches to all copies. Each declares all earlier ones durable.
     async fn write(&mut self, count: u64) {
         for n in self.written..self.written + count {
             (self.writer.vdl, self.writer.pgmrpl) = (self.writer.last, self.writer.last);
@@ -118,7 +118,7 @@ impl Copies {
         newest.expect("the archive answers").map(|newest| newest.document)
     }
 
-    /// The first list that has everything that is known to be durable.
+    /// Waits for a list that covers all log known to be durable.
     async fn archived(&self) -> List {
         for _ in 0..100_000 {
             if let Some(list) = self.newest().await
@@ -131,7 +131,7 @@ impl Copies {
         panic!("it is not archived: {:?}", self.newest().await);
     }
 
-    /// Compares all pages as of a point, made of runs alone, with what the writer knows.
+    /// Rebuilds all pages as of `point` from the archive alone, and compares them with the writer's model.
     async fn check(&self, list: List, point: Lsn) {
         let history = GroupHistory::new(&*self.archive, GROUP, list, Beginning::Empty);
         for page in 0..PAGES + 2 {
@@ -142,7 +142,7 @@ impl Copies {
     }
 }
 
-/// The desk of a node that can say what the volume is.
+/// Returns an archive writer that can describe the volume.
 fn desk_of(archive: &Rc<MemoryArchive>) -> Desk {
     let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, Segments::Full);
     let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h: 24, origin: None };
@@ -221,7 +221,7 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
             desk.finish(segment, None).await.expect("stored");
             assert_eq!(listed().await.document.whole, Some(writer.last), "no other group was written");
         }
-        // As a keeper has left it that did not say so.
+        // Simulate a keeper that did not record `whole`.
         let Newest { number, document } = listed().await;
         let silent = List { whole: None, ..document };
         assert_eq!(publish(&*archive, &group, number + 1, &silent).await, Ok(true));
@@ -253,7 +253,7 @@ fn a_gap_in_a_group_that_is_seldom_written_takes_no_point_from_before() {
         let lost = Lsn(writer.last.0 + 1000);
         desk.claim(second, 0, lost).await.expect("claimed");
         assert_eq!(can_be_had().await, [true; 3], "the chain shows that the group had no record");
-        // Behind that gap the chain proves nothing about the next group.
+        // After that gap, the chain proves nothing about the next group.
         retention::keep(&*archive, of, points[1], 1, "a branch").await.expect("marked");
         desk.claim(third, 0, lost).await.expect("claimed");
         assert_eq!(can_be_had().await, [true, true, false]);
@@ -302,7 +302,7 @@ fn writes_go_on_while_the_archive_is_away_and_it_catches_up() {
 fn a_volume_that_is_older_than_its_history_is_swept_at_once() {
     block_on(async {
         let mut copies = Copies::new(1).await;
-        // More than the log's budget, so that some of it goes.
+        // Write more than the log budget, so that some log is freed.
         copies.write(400).await;
         while copies.nodes[0].log.hot.borrow().first_file() == 1 {
             copies.write(10).await;
@@ -355,7 +355,7 @@ fn lost_and_damaged_objects_are_made_again_from_the_log() {
         }
         let runs = copies.archived().await.runs;
         copies.archive.delete(&GROUP.object(&runs[0].object)).await.expect("deleted");
-        // Damage that leaves the length as it is shows in the time of change.
+        // Damage that keeps the length is detected through the modification time.
         let damaged = GROUP.object(&runs[1].object);
         let mut bytes = copies.archive.read(&damaged, 0..runs[1].bytes).await.expect("read").to_vec();
         bytes[100] ^= 1;

@@ -1,4 +1,4 @@
-//! The newest groups of the log, kept in memory as they were written: most pages asked for were changed just now.
+//! An in-memory cache of the log's newest write groups, since most requested pages were modified recently.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::core::LogAddress;
 
-/// Groups by where they start, the oldest leaving first.
+/// A FIFO cache of log write groups, keyed by start address.
 #[derive(Debug)]
 pub struct LogCache {
     groups: BTreeMap<LogAddress, Bytes>,
@@ -15,13 +15,13 @@ pub struct LogCache {
 }
 
 impl LogCache {
-    /// Holds at most `budget` bytes.
+    /// Creates a cache that holds at most `budget` bytes.
     #[must_use]
     pub fn new(budget: usize) -> LogCache {
         LogCache { groups: BTreeMap::new(), bytes: 0, budget }
     }
 
-    /// Adds a group.
+    /// Adds a group, evicting the oldest ones to stay within the budget.
     pub fn insert(&mut self, at: LogAddress, group: Bytes) {
         self.bytes += group.len();
         self.groups.insert(at, group);
@@ -38,7 +38,7 @@ impl LogCache {
         self.groups.range(..=at).next_back().map(|(start, group)| (*start, group))
     }
 
-    /// `len` bytes at `at`, if they are here.
+    /// Returns the `len` bytes at `at`, if they are cached.
     #[must_use]
     pub fn get(&self, at: LogAddress, len: u32) -> Option<Bytes> {
         let (start, group) = self.group(at)?;
@@ -47,13 +47,14 @@ impl LogCache {
         (end <= group.len()).then(|| group.slice(from..end))
     }
 
-    /// Everything behind this address is here.
+    /// Returns the address from which all log is cached.
     #[must_use]
     pub fn oldest(&self) -> Option<LogAddress> {
         self.groups.first_key_value().map(|(at, _)| *at)
     }
 
-    /// What lies below this address is in the oldest quarter: it leaves with the next quarter of the budget that comes.
+    /// Returns the address below which log is in the oldest quarter of the cache, and so will be evicted within the next quarter
+    /// budget of writes.
     #[must_use]
     pub fn leaves_soon(&self) -> LogAddress {
         let mut left = self.bytes.saturating_sub(self.budget / 4 * 3);
@@ -66,7 +67,7 @@ impl LogCache {
         LogAddress(u64::MAX)
     }
 
-    /// Bytes held.
+    /// Returns the number of cached bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         self.bytes

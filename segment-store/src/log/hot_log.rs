@@ -1,5 +1,5 @@
-//! Decides where the next group goes (file, offset, sequence number) and builds it from the queued entries. No I/O here: the
-//! log writer writes the buffers, one at a time.
+//! Chooses the position of the next write group (file, offset, sequence number) and builds the group from queued entries. It does
+//! no I/O: the log writer writes the buffers, one at a time.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -9,8 +9,8 @@ use crate::disk::{ALIGN, AlignedBuf, FileId, SLAB_BYTES, Slabs};
 use super::layout::{FILE_HEADER, GROUP_HEADER};
 use super::{FileHeader, GroupHeader, LogIdentity};
 
-/// Most bytes of one group, unless its first entry is larger. Bounds how long the next append waits, and lets the group be
-/// applied while it is still in the processor's cache. Two groups fill a slab of memory.
+/// The maximum payload of a write group, unless its first entry is larger. It bounds the wait of the next append, and lets a group
+/// be applied while still in the CPU cache. Two groups fill one memory slab.
 const GROUP_BYTES_MAX: usize = SLAB_BYTES / 2 - FILE_HEADER - GROUP_HEADER;
 
 /// An entry that is queued for the log, or a reply that is sent only after everything queued before it is durable.
@@ -27,38 +27,38 @@ pub struct Queued {
 pub struct LogPosition {
     /// File number.
     pub file: u32,
-    /// Byte offset; below the first group's place when the file's header is not written yet.
+    /// The byte offset in the file. It is below the first group's offset until the file header has been written.
     pub offset: u64,
-    /// Sequence number.
+    /// The group's sequence number.
     pub sequence: u64,
 }
 
 impl LogPosition {
-    /// The same place as an address.
+    /// Converts the position to a log address.
     #[must_use]
     pub fn address(self) -> LogAddress {
         LogAddress::new(self.file, self.offset as u32)
     }
 }
 
-/// A group ready to be written.
+/// A write group: queued entries encoded for one durable write to the log.
 #[derive(Debug)]
 pub struct Group {
-    /// Into which file.
+    /// The log file to write to.
     pub file: FileId,
-    /// At which offset.
+    /// The byte offset in the file.
     pub offset: u64,
-    /// These bytes.
+    /// The bytes to write.
     pub buffer: AlignedBuf,
     /// Where the buffer starts in the log.
     pub start: LogAddress,
-    /// What is in it, each with the address of its bytes, in order.
+    /// The group's items in order, each with the log address of its entry.
     pub members: Vec<(Queued, LogAddress)>,
-    /// Where the log goes on behind it.
+    /// The log position after this group.
     next: LogPosition,
 }
 
-/// What the queue holds.
+/// The log writer's next unit of work, taken from the queue.
 #[derive(Debug)]
 pub enum Prepared {
     /// A group to write.
@@ -67,22 +67,22 @@ pub enum Prepared {
     Replies(Vec<Queued>),
 }
 
-/// The next entry does not fit into what is left of the files at hand.
+/// The error for an entry that does not fit in the remaining space of the available log files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogFull;
 
-/// See the module.
+/// The hot log's files and its current write position.
 #[derive(Debug)]
 pub struct HotLog {
     identity: LogIdentity,
     file_bytes: u64,
-    /// Files with log that is kept, and empty ones behind the active one.
+    /// The files with retained log, and the empty files after the active one.
     files: BTreeMap<u32, FileId>,
     /// Sequence of the first group of each file that holds log.
     first_sequences: BTreeMap<u32, u64>,
     first_file: u32,
     next: LogPosition,
-    /// Bytes of the active file: one that was begun under another setting may be shorter.
+    /// The size of the active file, which may be smaller if it was created under a different setting.
     active_bytes: u64,
     /// An entry did not fit, and no file was added since.
     needs_file: bool,
@@ -90,7 +90,7 @@ pub struct HotLog {
 }
 
 impl HotLog {
-    /// A log that goes on at `next`. `files` holds at least the file of `next`, which has `active_bytes`.
+    /// Creates a log that continues at `next`. `files` must include the file of `next`, whose size is `active_bytes`.
     #[must_use]
     pub fn new(
         identity: LogIdentity,
@@ -128,13 +128,13 @@ impl HotLog {
         self.next
     }
 
-    /// Files with log that is kept or may still be read, and empty ones behind the active one.
+    /// Returns the number of open log files: retained, freed but still readable, and preallocated.
     #[must_use]
     pub fn file_count(&self) -> usize {
         self.files.len()
     }
 
-    /// Empty files behind the active one.
+    /// Returns the number of preallocated empty files after the active one.
     #[must_use]
     pub fn spares(&self) -> usize {
         self.files.range(self.next.file + 1..).count()
@@ -158,7 +158,8 @@ impl HotLog {
         self.needs_file
     }
 
-    /// Bytes of the next file that should be written by now: all of them when the active file is half full.
+    /// Returns how many bytes of the next file should be zero-filled by now. The whole file is due when the active file is half
+    /// full.
     #[must_use]
     pub fn spare_due(&self) -> u64 {
         if self.needs_file {
@@ -194,14 +195,14 @@ impl HotLog {
         self.first_sequences.get(&number).copied()
     }
 
-    /// The log below file `first` is freed. Its files can still be read until they are forgotten.
+    /// Frees the log below file `first` and returns those files. They stay readable until `forget_file` is called.
     pub fn free_below(&mut self, first: u32) -> Vec<(u32, FileId)> {
         let freed = self.files.range(self.first_file..first).map(|(number, file)| (*number, *file)).collect();
         self.first_file = self.first_file.max(first);
         freed
     }
 
-    /// A file is no longer part of the log.
+    /// Removes a freed file from the log.
     pub fn forget_file(&mut self, number: u32) {
         self.files.remove(&number);
         self.first_sequences.remove(&number);
@@ -275,7 +276,7 @@ impl HotLog {
         Group { file: self.files[&file], offset, buffer, start, members, next }
     }
 
-    /// Moves the log's end behind a group that is durable.
+    /// Advances the end of the log past a durable group.
     pub fn advance_past(&mut self, group: &Group) {
         self.first_sequences.entry(group.start.file()).or_insert(self.next.sequence);
         self.next = group.next;
@@ -290,7 +291,7 @@ mod tests {
     use super::*;
     use crate::testing::SEGMENT;
 
-    /// A batch of about so many bytes.
+    /// Builds a batch of about `bytes` bytes.
     fn batch(bytes: usize) -> Batch {
         let mut builder = BatchBuilder::new(SEGMENT, VolumeEpoch(1));
         let (mut mtr, body, mut next) = (Mtr::new(), [7; PAGE_SIZE - 24], Lsn(1));

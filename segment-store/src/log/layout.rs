@@ -5,7 +5,7 @@
 //! ```text
 //! file header                              group header
 //! 0..4    magic "SXL1"                     0..4    magic "SXG1"
-//! 4..8    version 1, u32                   4..8    bytes of entries behind the header, u32
+//! 4..8    version 1, u32                   4..8    bytes of entries after the header, u32
 //! 8..24   cluster id, u128                 8..16   sequence number, u64, from 1
 //! 24..32  node id, u64                     16..24  node id, u64
 //! 32..36  file number, u32, from 1         24..28  file number, u32
@@ -31,55 +31,53 @@ pub(crate) const FILE_HEADER: usize = ALIGN;
 /// Bytes of a group before its entries.
 pub(crate) const GROUP_HEADER: usize = 40;
 
-/// Whose log it is.
+/// The cluster and node that a log belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogIdentity {
-    /// The cluster.
     pub cluster: ClusterId,
-    /// The node.
     pub node: NodeId,
 }
 
-/// Why a block is not the header it should be.
+/// Why a log file header or group header is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum LayoutError {
     /// No header starts here.
     #[error("no log header here")]
     Magic,
-    /// Too short.
+    /// The header or its group is truncated.
     #[error("malformed: {0}")]
     Malformed(#[from] DecodeError),
     /// Damaged, or never completely written.
     #[error("checksum is {stored:#010x} but the bytes give {computed:#010x}")]
     Checksum {
-        /// As found.
+        /// The checksum stored in the header.
         stored: u32,
-        /// As computed.
+        /// The checksum computed from the data.
         computed: u32,
     },
-    /// A newer program wrote it.
+    /// The file was written by a newer version of the program.
     #[error("log format version {found} is not known to this program")]
     Version {
-        /// As found.
+        /// The format version in the header.
         found: u32,
     },
-    /// Whole, but of another node, file or place in the sequence.
+    /// The header is intact, but belongs to another node, file or sequence position.
     #[error("it belongs to another {what}")]
     Foreign {
-        /// Another what.
+        /// The field that does not match.
         what: &'static str,
     },
 }
 
-/// First block of a file.
+/// The header in the first block of a log file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FileHeader {
-    /// Whose.
+    /// The cluster and node that wrote the file.
     pub identity: LogIdentity,
-    /// Which file.
+    /// The log file number.
     pub number: u32,
-    /// Sequence of its first group.
+    /// The sequence number of the file's first group.
     pub first_sequence: u64,
 }
 
@@ -101,7 +99,7 @@ impl FileHeader {
         block[FILE_CRC_AT..FILE_CRC_AT + 4].copy_from_slice(&crc.to_le_bytes());
     }
 
-    /// Reads the header of any node's file.
+    /// Decodes a file header without checking which node it belongs to.
     pub fn decode(block: &[u8]) -> Result<FileHeader, LayoutError> {
         let mut r = Reader::new(block);
         if r.bytes(4)? != FILE_MAGIC {
@@ -120,18 +118,18 @@ impl FileHeader {
     }
 }
 
-/// What stands in front of a group's entries.
+/// The header that precedes a write group's entries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GroupHeader {
-    /// Bytes of entries.
+    /// The total size of the entries in bytes.
     pub payload: u32,
-    /// Its place in the log.
+    /// The group's sequence number in the log.
     pub sequence: u64,
-    /// Whose.
+    /// The node that wrote the group.
     pub node: NodeId,
-    /// In which file.
+    /// The number of the log file that contains the group.
     pub file: u32,
-    /// How many entries.
+    /// The number of entries.
     pub entries: u32,
 }
 
@@ -142,7 +140,7 @@ impl GroupHeader {
         align_up(GROUP_HEADER + self.payload as usize)
     }
 
-    /// Writes the header in front of the entries that already lie in `group` behind it.
+    /// Writes the header at the start of `group`, which must already contain the entries.
     pub fn encode(&self, group: &mut [u8]) {
         let end = GROUP_HEADER + self.payload as usize;
         group[..GROUP_HEADER].fill(0);
@@ -156,7 +154,7 @@ impl GroupHeader {
         group[GROUP_CRC_AT..GROUP_CRC_AT + 4].copy_from_slice(&crc.to_le_bytes());
     }
 
-    /// Reads a group's header and checks the whole group, which starts `bytes`.
+    /// Decodes the header of the group at the start of `bytes`, and verifies the checksum of the whole group.
     pub fn decode(bytes: &[u8]) -> Result<GroupHeader, LayoutError> {
         let mut r = Reader::new(bytes);
         if r.bytes(4)? != GROUP_MAGIC {
@@ -176,7 +174,7 @@ impl GroupHeader {
         Ok(header)
     }
 
-    /// True when `bytes` start like a group: what a torn one looks like.
+    /// Whether `bytes` start with the group magic and this sequence number, as a torn group would.
     #[must_use]
     pub fn looks_begun(bytes: &[u8], sequence: u64) -> bool {
         bytes.starts_with(&GROUP_MAGIC) && bytes.get(8..16) == Some(&sequence.to_le_bytes()[..])

@@ -1,19 +1,19 @@
-//! The hot log of a node, shared by all its segments: preallocated files of groups. The log writer gathers all entries that
-//! are queued into one group and makes it durable with one direct write before it answers any of them.
+//! The hot log of a node, shared by all its segments: preallocated files of write groups. The log writer gathers all queued
+//! entries into one group and makes it durable with one direct write before it acknowledges any of them.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
 //! | `hot_log` | files and positions; turns queued entries into groups |
-//! | `node_log` | what the tasks of a node share of the log, and reading it back |
+//! | `node_log` | the log state shared by a node's tasks, and log reads |
 //! | `cache` | the newest groups in memory |
-//! | `runs` | which records are worth reading with one transfer |
-//! | `layout` | the bytes on disk |
+//! | `runs` | coalesces nearby records into one read |
+//! | `layout` | the on-disk format |
 //!
-//! What must hold:
-//! - one group is in flight at a time. So no acknowledged group follows an invalid one, and recovery can tell a torn tail
-//!   (normal) from damage;
-//! - groups have consecutive sequence numbers, across files too;
-//! - file number and sequence tell the groups of a reused file from those of its earlier use.
+//! Invariants:
+//! - Only one group is in flight at a time. No acknowledged group can therefore follow an invalid one, and recovery can
+//!   distinguish a torn tail (normal) from corruption.
+//! - Groups have consecutive sequence numbers, also across files.
+//! - The file number and sequence number distinguish the groups of a recycled file from those of its earlier use.
 
 mod cache;
 mod hot_log;
@@ -32,7 +32,7 @@ pub fn file_name(number: u32) -> String {
     format!("log-{number:06}.sxl")
 }
 
-/// Number of the log file called `name`; `None` when it is none.
+/// Parses the number from a log file's name. Returns `None` for other names.
 #[must_use]
 pub fn file_number(name: &str) -> Option<u32> {
     let digits = name.strip_prefix("log-")?.strip_suffix(".sxl")?;

@@ -1,5 +1,5 @@
-//! The log as the tasks of a node share it: where it stands, its newest groups in memory, and reading it back. What comes
-//! from the disk is checked, here or by the caller.
+//! The log state shared by a node's tasks: write position, cache, and reads. Data read from disk is verified either here or by the
+//! caller.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -16,10 +16,10 @@ use crate::disk::{ALIGN, AlignedBuf, Disk, FileId, align_down, align_up};
 use crate::history::ArchiveHold;
 use crate::metrics::METRICS;
 
-/// One transfer of batches that lie one behind the other.
+/// The limits for coalescing consecutive batches into one read.
 const OF_BATCHES: Limits = Limits { gap_bytes: 64 << 10, bytes: 256 << 10 };
 
-/// See the module.
+/// A node's hot log with its cache, as shared by the node's tasks.
 pub(crate) struct NodeLog {
     disk: Rc<dyn Disk>,
     /// Files and positions.
@@ -28,9 +28,9 @@ pub(crate) struct NodeLog {
     pub(crate) cache: RefCell<LogCache>,
     /// Files that were freed, ready to be used again under a new number.
     pub(crate) empty_files: RefCell<Vec<(u32, FileId)>>,
-    /// Something still needs the oldest files: freeing them is not tried again before then.
+    /// The time before which freeing the oldest files is not retried, because they were still needed.
     pub(crate) pinned_until: Cell<Option<Duration>>,
-    /// What is kept for the archive alone.
+    /// Tracks the log that is retained only for the archive.
     pub(crate) hold: ArchiveHold,
 }
 
@@ -39,7 +39,7 @@ fn damaged(at: LogAddress, what: impl ToString) -> SegmentError {
     SegmentError::Damaged { what: format!("hot log {file} at {offset}: {}", what.to_string()) }
 }
 
-/// The bytes, if their checksum is the record's.
+/// Returns `bytes` if they match the record's checksum.
 fn verify_record(record: &PendingRecord, bytes: Bytes) -> Result<Bytes, SegmentError> {
     let crc = crc32c::crc32c(&bytes);
     if crc == record.crc {
@@ -66,12 +66,12 @@ impl NodeLog {
         })
     }
 
-    /// The first log file that is kept for more than the archive.
+    /// Returns the first log file that is retained for a reason other than archiving.
     pub(crate) fn first_needed_file(&self) -> u32 {
         self.hot.borrow().first_file().max(self.hold.released())
     }
 
-    /// Bytes of log from there on: what the log's budget is for.
+    /// Returns the bytes of log that count toward the log budget, which excludes log retained only for the archive.
     pub(crate) fn bytes_needed(&self) -> u64 {
         self.hot.borrow().bytes_from(self.hold.released())
     }
@@ -101,8 +101,8 @@ impl NodeLog {
         }
     }
 
-    /// Takes batches from memory, and from the disk in few transfers, each of which `read` makes of the places that lie close together.
-    /// Unchecked; `None` for those of a transfer that failed.
+    /// Returns batches from the cache or from disk, unverified. Nearby batches are coalesced into one call of `read`. Batches
+    /// whose read failed are `None`.
     pub(crate) async fn read_batches(
         &self,
         batches: &[StoredBatch],
@@ -132,8 +132,8 @@ impl NodeLog {
         found.and_then(|bytes| verify_record(record, bytes).ok())
     }
 
-    /// Reads and verifies one record. A checksum that is wrong is read a second time: a transfer may fail where the sectors are
-    /// good, and one such read would otherwise keep a page of many records from being made.
+    /// Reads and verifies one record, retrying once on failure. A transfer can fail although the sectors are good, and one such
+    /// error would otherwise prevent building a page with many records.
     pub(crate) async fn read_record(&self, record: &PendingRecord) -> Result<Bytes, SegmentError> {
         if let Some(found) = self.cached_record(record) {
             return Ok(found);
@@ -149,8 +149,8 @@ impl NodeLog {
         }
     }
 
-    /// Reads from the start of the first to the end of the last of records that [`super::runs::runs`] put together, unchecked.
-    /// `None` when the disk fails.
+    /// Reads the byte range that spans `records`, a group formed by [`super::runs::runs`], without verifying it. Returns `None` if
+    /// the read fails.
     pub(crate) async fn read_run(&self, records: &[PendingRecord]) -> Option<Bytes> {
         let (first, last) = (records.first()?, records.last()?);
         let end = last.at().0 + u64::from(last.len);

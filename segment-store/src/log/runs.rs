@@ -1,30 +1,29 @@
-//! Records that lie close together in the log are read in one go. A transfer of some tens of KiB takes a device hardly longer
-//! than one of 4 KiB, and every transfer has its price on the processor besides: a page whose records were written in a
-//! row costs a few reads then, not one a record.
+//! Coalesces records that are close together in the log into one read. Reading tens of KiB takes hardly longer than 4 KiB, and
+//! each read also costs CPU. A page whose records were written consecutively then needs a few reads instead of one per record.
 
 use std::borrow::Borrow;
 use std::ops::Range;
 
 use crate::core::PendingRecord;
 
-/// What one transfer brings.
+/// The limits for coalescing records into one read.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Limits {
-    /// Bytes between two records that are rather read along than given a transfer of their own.
+    /// The largest gap between two records that is read through instead of starting a new read.
     pub(crate) gap_bytes: u64,
-    /// Bytes of one transfer, unless a single record is larger.
+    /// The maximum size of one read, unless a single record is larger.
     pub(crate) bytes: u64,
 }
 
-/// For one page: small enough not to hold up a write for long.
+/// The limits for one page's records, small enough not to delay a write for long.
 const OF_A_PAGE: Limits = Limits { gap_bytes: 16 << 10, bytes: 128 << 10 };
 
-/// The records of a page, in the order given, as ranges of those that one read brings.
+/// Splits a page's records, in the given order, into index ranges that each take one read.
 pub(crate) fn runs(records: &[PendingRecord]) -> Vec<Range<usize>> {
     runs_within(records, OF_A_PAGE)
 }
 
-/// The same for any records.
+/// Splits records, in the given order, into index ranges that each take one read within `limits`.
 pub(crate) fn runs_within<R: Borrow<PendingRecord>>(records: &[R], limits: Limits) -> Vec<Range<usize>> {
     let mut runs: Vec<Range<usize>> = Vec::new();
     for (at, record) in records.iter().enumerate() {
@@ -36,7 +35,7 @@ pub(crate) fn runs_within<R: Borrow<PendingRecord>>(records: &[R], limits: Limit
     runs
 }
 
-/// True when `record` lies behind the others in the same file, and near.
+/// Whether `record` follows `run` in the same file, closely enough to be read with it.
 fn goes_on<R: Borrow<PendingRecord>>(run: &[R], record: &PendingRecord, limits: Limits) -> bool {
     let (Some(first), Some(last)) = (run.first(), run.last()) else { return false };
     let (first, last): (&PendingRecord, &PendingRecord) = (first.borrow(), last.borrow());

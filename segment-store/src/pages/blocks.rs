@@ -1,7 +1,7 @@
-//! Blocks of the page map, and pieces of the list of pending records, in slots of the page store.
+//! Stores page map blocks and the checkpoint's list of pending records in page store slots.
 //!
-//! What must hold: a plan that names a block to be read is made under a pin, so the block stays where the plan says until it
-//! was read. The plan describes the page as of its making, whatever the map has become since.
+//! Invariant: a plan that refers to an uncached block is made under a pin, so the block's slot is not reused before it has been
+//! read. The plan describes the page as of planning time, however the map has changed since.
 
 use sextant_redo::wire::SegmentError;
 use sextant_redo::{PAGE_SIZE, PageId, SegmentId};
@@ -15,10 +15,10 @@ use crate::recovery::RecoveryError;
 use super::node_pages::NodePages;
 use super::store::{self, PageStore};
 
-/// Blocks or pieces in one round of transfers.
+/// The maximum number of blocks or list pieces transferred concurrently.
 const AT_ONCE: usize = 128;
 
-/// A piece of the list of pending records.
+/// One slot-sized piece of the checkpoint's list of pending records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Piece {
     pub(crate) slot: Slot,
@@ -50,8 +50,8 @@ impl NodePages {
         Ok(())
     }
 
-    /// The same for pages that are asked for together: a block is read once for neighbours. Plans whose block cannot be read stay as they
-    /// are.
+    /// Completes several plans, reading each map block once for adjacent plans. Plans whose block cannot be read are left
+    /// unchanged.
     pub(super) async fn resolve_plans(&self, segment: SegmentId, plans: &mut [PagePlan]) {
         for some in plans.chunk_by_mut(|plan, next| plan.block == next.block) {
             let Some(block) = some.first().and_then(|plan| plan.block) else { continue };
@@ -65,14 +65,14 @@ impl NodePages {
     /// Keeps a block in memory, within the budget.
     fn cache_block(&self, segment: SegmentId, block: MapBlock, bytes: BlockBytes) {
         let mut segments = self.segments.borrow_mut();
-        // Makes room first, so that the new block is not the one that leaves.
+        // Evict first, so that the new block is not the one evicted.
         segments.give_up_blocks(self.context.options.map_blocks_max.saturating_sub(1));
         if let Some(slot) = segments.segment_mut(segment) {
             slot.pages.load(block, bytes);
         }
     }
 
-    /// Brings the block that knows `page` into memory.
+    /// Loads the map block that covers `page`.
     pub(crate) async fn load_block_of(&self, segment: SegmentId, page: PageId) -> Result<(), SegmentError> {
         let _pin = self.pins.pin();
         let looked = {
@@ -119,7 +119,7 @@ impl NodePages {
         }
     }
 
-    /// Up to [`AT_ONCE`] blocks of the page maps that differ from the device.
+    /// Returns up to [`AT_ONCE`] dirty page map blocks.
     fn changed_blocks(&self) -> Vec<(SegmentId, BlockOut)> {
         let mut segments = self.segments.borrow_mut();
         let dirty = segments.segments().iter().filter(|(_, slot)| slot.pages.map().dirty_blocks() > 0);
@@ -149,7 +149,7 @@ impl NodePages {
             let mut store = self.store.borrow_mut();
             for ((segment, block), slot) in changed.iter().zip(slots) {
                 match segments.segment_mut(*segment).map(|found| found.pages.map_mut().written(block, slot)) {
-                    // The segment was dropped: nothing names the new slot.
+                    // The segment was dropped, so nothing refers to the new slot.
                     None => store.release([slot]),
                     Some(Some(unused)) if unused == slot => store.release([slot]),
                     Some(before) => store.supersede(before),
@@ -158,8 +158,8 @@ impl NodePages {
         }
     }
 
-    /// Frees the slots of segments that were dropped; they are usable behind the next checkpoint, which does not name them. Slots
-    /// named by a block that cannot be read are free at the next start.
+    /// Frees the slots of dropped segments. They become reusable after the next checkpoint. Slots listed in an unreadable map
+    /// block are freed at the next startup.
     pub(super) async fn free_dropped_segments(&self) {
         let dropped = self.segments.borrow_mut().take_dropped();
         for pages in dropped {
@@ -171,7 +171,7 @@ impl NodePages {
                     match self.read_block(block).await {
                         Ok(bytes) => slots.extend(bytes.images(number).map(|(_, base)| base.slot)),
                         Err(error) => {
-                            tracing::warn!(%error, "pages of a dropped segment keep their space until a start")
+                            tracing::warn!(%error, "cannot free some pages of a dropped segment; their space is reclaimed at the next restart")
                         }
                     }
                 }
@@ -181,7 +181,7 @@ impl NodePages {
         }
     }
 
-    /// Writes a list of pending records, cut into slots. `None` when the device is full.
+    /// Writes a list of pending records across as many slots as needed. Returns `None` if the disk is full.
     pub(super) async fn write_list(&self, list: &[u8]) -> Result<Option<Vec<Piece>>, NodeError> {
         let mut pieces = Vec::new();
         let parts: Vec<&[u8]> = list.chunks(PAGE_SIZE).collect();
@@ -254,8 +254,8 @@ fn report_lost_block(store: &mut Store, segment: SegmentId, block: MapBlock, err
     }
 }
 
-/// Reads every block of the page maps once, in order, at a start. Marks the slots that are in use and drops pending records that
-/// are in images already. As many blocks stay in memory as the budget allows. A damaged block is left out, and so is what it names.
+/// Reads every page map block at startup, marks the slots in use, and drops pending records that are already in images. Blocks
+/// stay cached up to the budget. A damaged block is skipped, together with the images that it lists.
 pub(crate) async fn load_page_maps(
     disk: &dyn Disk,
     pages: &mut PageStore,

@@ -1,16 +1,16 @@
-//! The checkpoint: what recovery starts from, so that log below it can be freed. Written beside the old one, flushed and
-//! renamed over it; also in `docs/formats/hot-log.md`.
+//! The checkpoint file, from which recovery starts, so that older log can be freed. It is written to a temporary file, flushed,
+//! and renamed over the old one. The format is also in `docs/formats/hot-log.md`.
 //!
 //! ```text
 //! 0..4    magic "SXC1"
-//! 4..8    version, u32: 5 where a segment is a tail, else 4
+//! 4..8    version, u32: 5 if any segment is a tail, else 4
 //! 8..24   cluster id, u128
 //! 24..32  node id, u64
 //! 32..36  number of the oldest log file kept, u32
 //! 36..40  number of segments, u32
 //! 40..48  sequence of the last group that the checkpoint covers, u64
-//! 48..56  log address behind that group, u64: control entries below it are in the checkpoint
-//! 56..60  log is read from this file on, u32; what lies in front is in the list of pending records
+//! 48..56  log address after that group, u64: control entries below it are in the checkpoint
+//! 56..60  log is read from this file on, u32; earlier log is in the list of pending records
 //! 60..64  count of log files that hold log, u32
 //! 64..72  from this byte of the file on, u64
 //! 72..80  sequence of the group there, u64
@@ -21,9 +21,9 @@
 //!         segments, each:
 //!           volume u64, pg u32, in version 5: 1 for a tail, else 0, u32; log address of its creation u64, volume epoch at creation u64, volume epoch u64, membership epoch u64,
 //!           VDL u64, PGMRPL u64, log start u64,
-//!           copy of pages under way: 1 or 0 u32, its point u64, the first page that is missing u64,
+//!           page copy in progress: 1 or 0 u32, its point u64, the first page that is missing u64,
 //!           truncation ranges: count u32, then epoch u64, from u64, to u64 of each,
-//!           known stretches of the chain: count u32, then from u64, to u64 of each,
+//!           covered ranges of the chain: count u32, then from u64, to u64 of each,
 //!           blocks of the page map: count u32, then number u64, slot u32, CRC32C u32 of each
 //! last 4  CRC32C of everything before
 //! ```
@@ -41,27 +41,27 @@ use crate::recovery::{LogStart, RecoveryError};
 
 use super::blocks::Piece;
 
-/// Name of the file.
+/// The checkpoint's file name.
 pub(crate) const CHECKPOINT_FILE: &str = "checkpoint.sxc";
 
 const MAGIC: [u8; 4] = *b"SXC1";
-/// What is written where all segments are full.
+/// The format version written when all segments are full.
 const VERSION: u32 = 4;
-/// What is written where some are tails.
+/// The format version written when some segments are tails.
 const VERSION_TAILS: u32 = 5;
 
-/// Where the list of pending records lies.
+/// The location of a checkpoint's list of pending records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PendingList {
-    /// What lies behind this in the log may not be in the list.
+    /// The list covers the log before this position. Later log must be replayed.
     pub(crate) from: LogPosition,
-    /// In order; the last one is filled up with zeros.
+    /// The list's pieces in order. The last is padded with zeros.
     pub(crate) pieces: Vec<Piece>,
-    /// Bytes of the list; with none, nothing was pending.
+    /// The list's length in bytes. Zero means that nothing was pending.
     pub(crate) bytes: u64,
 }
 
-/// What a checkpoint says besides its segments.
+/// The contents of a checkpoint, apart from its segments.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CheckpointHead {
     pub(crate) identity: LogIdentity,
@@ -72,7 +72,7 @@ pub(crate) struct CheckpointHead {
 }
 
 impl CheckpointHead {
-    /// A checkpoint behind which all log that is kept is to be read.
+    /// Creates a checkpoint head without a list, so that recovery replays all retained log.
     pub(crate) fn without_list(identity: LogIdentity, start: LogStart) -> CheckpointHead {
         let list = PendingList { from: start.scan, pieces: Vec::new(), bytes: 0 };
         CheckpointHead { identity, start, sequences: Vec::new(), list }
@@ -87,7 +87,7 @@ fn put_count(out: &mut Vec<u8>, count: usize) {
     out.extend_from_slice(&(count as u32).to_le_bytes());
 }
 
-/// The bytes of the file. The log below the head's first file is about to be freed.
+/// Encodes the checkpoint file. The log below the head's first file is treated as already freed.
 pub(crate) fn encode(head: &CheckpointHead, store: &Store) -> Vec<u8> {
     let mut out = Vec::new();
     out.extend_from_slice(&MAGIC);

@@ -1,8 +1,8 @@
-//! Writes checkpoints: first the list of pending records if it has grown old, then the changed blocks of the page maps, then the
-//! small file that names them all. A checkpoint costs as much as has changed since the one before.
+//! Writes checkpoints: first the list of pending records if it is outdated, then the dirty page map blocks, then the small file
+//! that refers to them all. The cost is proportional to the changes since the previous checkpoint.
 //!
-//! What must hold: everything that the file names is flushed before the file is replaced, and nothing runs between the last
-//! look at what has changed and the encoding of the file.
+//! Invariants: everything that the file refers to is flushed before the file is replaced. No other task runs between the last
+//! check for changes and the encoding of the file.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -23,26 +23,26 @@ use super::blocks::Piece;
 use super::checkpoint::{self, CHECKPOINT_FILE, CheckpointHead, PendingList};
 use super::node_pages::{Freed, NodePages};
 
-/// Share of the log's budget that a start may read without a list.
+/// Startup may replay 1/`SCAN_SHARE` of the log budget that the list does not cover.
 const SCAN_SHARE: u64 = 16;
-/// Bytes of log that a start may have to read for each byte of list: a long list is not written again for a little log.
+/// Startup may replay this many bytes of log per byte of list, so that a long list is not rewritten for a little new log.
 const SCAN_PER_LISTED: u64 = 4;
-/// Records listed before other tasks of the thread have a turn.
+/// The number of records to list before yielding to other tasks.
 const RECORDS_A_STEP: usize = 8192;
 /// Longest wait for a requested checkpoint.
 const REQUEST_PATIENCE: Duration = Duration::from_secs(60);
-/// Between two looks at whether the node has failed meanwhile.
+/// How often a waiter checks whether the node has failed.
 const LOOK: Duration = Duration::from_millis(250);
 
 /// The newest list of pending records on the device.
 #[derive(Debug, Clone)]
 pub(crate) struct SavedList {
     pub(crate) list: PendingList,
-    /// [`crate::core::Store::cuts`] when it was made.
+    /// The value of [`crate::core::Store::cuts`] when the list was built.
     pub(crate) cuts: u64,
 }
 
-/// See the module.
+/// Writes a node's checkpoints and tracks requests for them.
 pub(crate) struct Checkpointer {
     context: Rc<Context>,
     segments: Segments,
@@ -50,7 +50,7 @@ pub(crate) struct Checkpointer {
     pages: Rc<NodePages>,
     list: RefCell<Option<SavedList>>,
     materializer_wake: Rc<Notify>,
-    /// Checkpoints requested since the start, and how many of these requests were met.
+    /// The number of checkpoint requests since startup. `met` counts those that have been satisfied.
     requested: Cell<u64>,
     met: Cell<u64>,
     written: Notify,
@@ -75,7 +75,7 @@ impl Checkpointer {
         })
     }
 
-    /// Has the materializer write a checkpoint soon.
+    /// Requests that the materializer write a checkpoint soon.
     pub(super) fn request(&self) {
         self.requested.set(self.requested.get() + 1);
         self.materializer_wake.notify_one();
@@ -93,7 +93,7 @@ impl Checkpointer {
         self.met.get() >= wanted
     }
 
-    /// True while a requested checkpoint was not written.
+    /// Whether a checkpoint request is outstanding.
     pub(super) fn is_requested(&self) -> bool {
         self.requested.get() > self.met.get()
     }
@@ -109,39 +109,39 @@ impl Checkpointer {
         Ok(())
     }
 
-    /// True when much of the page store, or of the memory for the page maps, waits for a checkpoint.
+    /// Whether a checkpoint would free much page store space or page map memory.
     pub(super) fn is_wanted(&self) -> bool {
         let (_, dirty) = self.segments.borrow().map_blocks();
         self.pages.store.borrow().wants_checkpoint() || dirty > self.context.options.map_blocks_max / 2
     }
 
-    /// Bytes of log behind `from`.
+    /// Returns the bytes of log after `from`.
     fn log_bytes_since(&self, from: LogPosition) -> u64 {
         let now = self.log.hot.borrow().position();
         let files = u64::from(now.file - from.file);
         files * self.context.options.log_file_bytes + now.offset - from.offset.min(now.offset)
     }
 
-    /// Bytes of the newest log whose records are not listed: nearly all of them are pending, and in images soon. A start reads
-    /// this log in any case.
+    /// Returns how many bytes of the newest log are left out of the list and always replayed at startup. Nearly all of their
+    /// records are pending and will soon be materialized.
     fn unlisted_log_bytes(&self) -> u64 {
         let options = &self.context.options;
         (options.log_budget_bytes / SCAN_SHARE).max(options.log_cache_bytes)
     }
 
-    /// True when a start would have to read too much log.
+    /// Whether a new list is due, because startup would have to replay too much log.
     pub(super) fn is_list_due(&self) -> bool {
         let (from, listed) = {
             let list = self.list.borrow();
             let list = list.as_ref().map(|saved| &saved.list);
             list.map_or((LogStart::BEGINNING.scan, 0), |list| (list.from, list.bytes))
         };
-        // A list covers whole files, so it may begin one file further back than it need.
+        // A list covers whole files, so replay may start up to one file earlier than necessary.
         let begun = self.unlisted_log_bytes() + self.context.options.log_file_bytes;
         self.log_bytes_since(from) > begun + begun.max(listed * SCAN_PER_LISTED)
     }
 
-    /// The newest place from which a start may read the log: the beginning of a file, from `first` on.
+    /// Returns the latest position at which startup replay may begin: the start of a file at or after `first`.
     fn newest_scan_start(&self, first: u32) -> LogPosition {
         let log = self.log.hot.borrow();
         let begins =
@@ -189,7 +189,8 @@ impl Checkpointer {
         self.write_with(first, renew_list).await
     }
 
-    /// The same, with the newest list as long as it is valid: a new one takes longer to write than everything else.
+    /// Like `write`, but reuses the current list if it is still valid, because a new list takes longer to write than everything
+    /// else.
     pub(super) async fn write_keeping_list(&self, first: u32) -> Result<bool, NodeError> {
         self.write_with(first, false).await
     }
@@ -244,7 +245,7 @@ impl Checkpointer {
         Ok(false)
     }
 
-    /// What the checkpoint says besides its segments. Nothing may run between this and the encoding.
+    /// Builds the checkpoint's head. No other task may run between this and the encoding.
     fn head(&self, first: u32) -> Option<CheckpointHead> {
         let log = self.log.hot.borrow();
         let position = log.position();

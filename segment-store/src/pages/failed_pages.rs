@@ -1,5 +1,5 @@
-//! Pages whose images cannot be made on this node. Their log is kept, and they are left alone until a peer has helped or
-//! nothing else is left to do.
+//! Pages that cannot be materialized on this node. Their log is retained, and they are skipped until a peer has repaired them or
+//! there is no other work.
 
 use std::cell::{Cell, Ref, RefCell};
 use std::collections::BTreeSet;
@@ -13,10 +13,10 @@ use crate::metrics::METRICS;
 
 use super::materialize_batch::PageKey;
 
-/// Pause between two attempts at all of them.
+/// The minimum interval between retries of the failed pages.
 const RETRY: Duration = Duration::from_secs(5);
 
-/// See the module.
+/// The set of pages whose materialization failed.
 #[derive(Debug, Default)]
 pub(crate) struct FailedPages {
     pages: RefCell<BTreeSet<PageKey>>,
@@ -24,7 +24,7 @@ pub(crate) struct FailedPages {
 }
 
 impl FailedPages {
-    /// The page's image could not be made.
+    /// Records and logs that a page could not be materialized.
     pub(super) fn add(&self, key: PageKey, error: &SegmentError) {
         METRICS.error("materialise");
         tracing::error!(%error, page = %key.1, "a page image cannot be made on this node; its log is kept");
@@ -39,22 +39,22 @@ impl FailedPages {
         self.pages.borrow()
     }
 
-    /// The page was repaired.
+    /// Removes a page that was repaired.
     pub(crate) fn repaired(&self, key: PageKey) {
         self.pages.borrow_mut().remove(&key);
     }
 
-    /// A block of the page map was rebuilt, and with it every page that it names.
+    /// Removes all pages covered by a map block that was rebuilt.
     pub(crate) fn block_repaired(&self, segment: SegmentId, number: u64) {
         self.pages.borrow_mut().retain(|(of, page)| *of != segment || page.0 / BLOCK_PAGES != number);
     }
 
-    /// The segment was dropped.
+    /// Removes the pages of a dropped segment.
     pub(super) fn forget_segment(&self, segment: SegmentId) {
         self.pages.borrow_mut().retain(|(of, _)| *of != segment);
     }
 
-    /// Takes all of them for another attempt, unless the last one was just now.
+    /// Takes all failed pages for a retry, or none if the last retry was too recent.
     pub(super) fn take_for_retry(&self, now: Duration) -> BTreeSet<PageKey> {
         if now < self.retry_at.get() {
             return BTreeSet::new();

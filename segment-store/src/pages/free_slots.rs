@@ -1,33 +1,30 @@
-//! Slots of the page store that are free, one bit each; and runs of them, the unit in which space goes to the device and comes
-//! back.
+//! A bitmap of the page store's free slots. Space is returned to the file system, and reserved again, in aligned runs of slots.
 
 use crate::core::Slot;
 
-/// Slots of a run: 1 MiB, so that the holes of a file are few.
+/// The number of slots in a run: 1 MiB, so that the file has few holes.
 pub(super) const RUN: u32 = 128;
 
-/// So many slots, from a multiple of their number on.
+/// An aligned range of `RUN` consecutive slots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Run(u32);
 
 impl Run {
-    /// Its slots.
     pub(super) fn slots(self) -> impl Iterator<Item = Slot> {
         (self.0 * RUN..(self.0 + 1) * RUN).map(Slot)
     }
 
-    /// Its first slot.
     pub(super) fn first(self) -> Slot {
         Slot(self.0 * RUN)
     }
 }
 
-/// Slots that are free, one bit each. The lowest are handed out first: the file stays short.
+/// A bitmap of free slots. The lowest slots are allocated first, which keeps the file short.
 #[derive(Debug, Default)]
 pub(super) struct FreeSlots {
     words: Vec<u64>,
     count: usize,
-    /// No slot of a word in front of it is free.
+    /// The words before this index have no free slot.
     first: usize,
 }
 
@@ -44,7 +41,7 @@ impl FreeSlots {
         self.first = self.first.min(word);
     }
 
-    /// True when the slot was free.
+    /// Marks a slot as used. Returns true if it was free.
     pub(super) fn remove(&mut self, slot: Slot) -> bool {
         let (word, bit) = (slot.0 as usize / 64, slot.0 % 64);
         let found = self.words.get(word).is_some_and(|bits| bits >> bit & 1 == 1);
@@ -67,7 +64,7 @@ impl FreeSlots {
         None
     }
 
-    /// How many are free.
+    /// Returns the number of free slots.
     pub(super) fn count(&self) -> usize {
         self.count
     }

@@ -1,4 +1,4 @@
-//! Log that is kept for the archive, beside pages that do not need it any more.
+//! Tests that log which pages no longer need is retained for the archive.
 
 use super::tests::{fill, filled, round};
 use crate::testing::{SEGMENT, block_on, read};

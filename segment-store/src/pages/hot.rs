@@ -1,6 +1,6 @@
-//! Hot pages, which nearly every transaction changes. They get an image after some hundred records, while these are still in
-//! memory: records that have left it cost ten times as much. So hot pages come first, also in the middle of other work
-//! ([`Materializer::materialize_hot_if_due`]).
+//! Materialization of hot pages, which nearly every transaction modifies. A hot page gets a new image after a few hundred records,
+//! while those are still in the log cache, because evicted records cost ten times as much to apply. Hot pages therefore have
+//! priority, even in the middle of other work ([`Materializer::materialize_hot_if_due`]).
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -16,20 +16,21 @@ use super::images::PAGES_AT_ONCE;
 use super::materialize_batch::PageKey;
 use super::materializer::Materializer;
 
-/// Records pending on a page from which on it is hot.
+/// A page with at least this many pending records is hot.
 const CHAIN_LONG: usize = 64;
-/// Records pending on a page from which on it gets an image at once: every read of the page applies them all.
+/// A page with this many pending records is materialized immediately, because every read of it must apply them all.
 const CHAIN_TOO_LONG: usize = 512;
 /// Scans for hot pages per turnover of the log cache.
 const SCANS_PER_TURNOVER: usize = 16;
-/// Scans after which every hot page has had an image, whether its records are about to leave memory or not.
+/// Every hot page is materialized within this many scans, even if its records are not about to be evicted.
 const SCANS_PER_IMAGE: usize = 8;
-/// Images of hot pages made at once: each waits for several turns of a busy thread, for the device and for the other thread.
+/// The number of hot pages materialized concurrently. It is high because each one waits for the busy event loop, the device and
+/// the worker thread.
 const HOT_PAGES_AT_ONCE: usize = 512;
-/// Records that one transfer from the disk must bring to be worth an image. Below that, reading whole log files in a batch is
+/// The minimum records per disk read that justify materializing a single page. Below that, the batch pass over whole log files is
 /// cheaper, and happens anyway.
 const RECORDS_PER_TRANSFER: usize = 8;
-/// Cold pages read back one by one. More of them are read back as a batch.
+/// Up to this many cold pages have their records read individually. More are read as one batch.
 const COLD_PAGES: usize = 64;
 
 /// The hot pages, and when to scan them. The log writer reports growth here; the materializer scans.
@@ -40,14 +41,14 @@ pub(crate) struct HotPages {
     log_since_scan: Cell<usize>,
     /// Scans that are due: more than one when the last took long.
     scans_due: Cell<usize>,
-    /// Pages that get an image without waiting for a scan.
+    /// Pages that are materialized without waiting for a scan.
     too_long: RefCell<BTreeSet<PageKey>>,
-    /// Hot pages of which records had left memory at the last scan.
+    /// Hot pages that had records outside the log cache at the last scan.
     cold: RefCell<Vec<PageKey>>,
 }
 
 impl HotPages {
-    /// A record was added to a page on which `pending` now are. True when the page must not wait for the next scan.
+    /// Records that a page now has `pending` pending records. Returns true if the page must not wait for the next scan.
     pub(crate) fn on_chain_growth(&self, segment: SegmentId, page: PageId, pending: usize) -> bool {
         if pending >= CHAIN_LONG && pending.is_multiple_of(CHAIN_LONG / 4) {
             self.pages.borrow_mut().insert((segment, page));
@@ -59,7 +60,7 @@ impl HotPages {
         too_long
     }
 
-    /// The log grew by `bytes`, and its cache holds `cache_bytes`. True when that makes a scan due.
+    /// Records that the log grew by `bytes`. Returns true if a scan is now due. `cache_bytes` is the log cache's size.
     pub(crate) fn on_log_growth(&self, bytes: usize, cache_bytes: usize) -> bool {
         self.log_since_scan.set(self.log_since_scan.get() + bytes);
         let due = self.log_since_scan.get() >= cache_bytes / SCANS_PER_TURNOVER;
@@ -89,7 +90,7 @@ impl HotPages {
 
 /// The records pending on a hot page.
 struct Chain {
-    /// Where the first record lies.
+    /// The log address of the batch with the first pending record.
     first: LogAddress,
     pending: usize,
     page: PageKey,
@@ -99,9 +100,9 @@ fn is_long(records: &[PendingRecord]) -> bool {
     records.len() >= CHAIN_LONG / 2
 }
 
-/// Selects from `hot`, oldest chain first, the pages with records below `leaving`, which are about to leave memory, and a share
-/// of the others for each of the `scans` that were due. Without that share all chains that began together, when log came again
-/// after a rest, would be due together at the end.
+/// Selects the hot pages to materialize, oldest chain first: those with records below `leaving`, which are about to be evicted,
+/// plus a share of the others for each of the `scans` that were due. Without that share, all chains that started together after an
+/// idle period would become due together.
 fn select_due(hot: &[Chain], scans: usize, leaving: LogAddress) -> Vec<PageKey> {
     let ahead = (hot.len() * scans).div_ceil(SCANS_PER_IMAGE);
     let is_due =
@@ -123,7 +124,7 @@ impl Materializer {
         chains
     }
 
-    /// Selects the hot pages that need an image now. Takes as long as making some.
+    /// Selects the hot pages that need an image now. The scan costs as much as building several images.
     fn scan_hot_pages(&self, scans: usize) -> Vec<PageKey> {
         let (oldest, leaving) = {
             let cache = self.log.cache.borrow();
@@ -141,7 +142,8 @@ impl Materializer {
         let too_long = self.hot_pages.too_long.take();
         let due = if scans > 0 || idle { self.scan_hot_pages(scans) } else { too_long.into_iter().collect() };
         for some in due.chunks(HOT_PAGES_AT_ONCE) {
-            // Records may have left memory while images of earlier pages were made. Those are not read back one by one here.
+            // Records may have been evicted while earlier pages were materialized. Skip those pages instead of reading their
+            // records individually.
             let pages: Vec<PageKey> = some.iter().copied().filter(|page| self.is_in_memory(*page)).collect();
             self.hot_pages.forget(&pages);
             self.materialize(&pages, HOT_PAGES_AT_ONCE, &is_long).await?;
@@ -161,13 +163,13 @@ impl Materializer {
         if self.hot_pages.scans_due.get() > 0 { self.materialize_hot_pages(false).await } else { Ok(()) }
     }
 
-    /// Makes images of pages with long chains, those whose records are still in memory first. The records of the others are read
-    /// back, as a batch where these pages are many, else where the records lie close together. `idle`: nothing woke the
-    /// materializer, so there is time for a scan.
+    /// Materializes pages with many pending records, starting with those whose records are still cached. For the others, the
+    /// records are read back as a batch if the pages are many, and otherwise only if they are close together in the log. `idle`
+    /// means that nothing woke the materializer, so there is time for a scan.
     pub(super) async fn shorten_chains(self: &Rc<Self>, idle: bool) -> Result<(), NodeError> {
         self.materialize_hot_pages(idle).await?;
         if self.exceeded_bounds().any() {
-            // Batches for the log or the record index will take the others up.
+            // The batches that free log or shrink the record index will cover the remaining pages.
             return Ok(());
         }
         let cold = self.hot_pages.cold.take();

@@ -1,7 +1,8 @@
-//! Page images: made of the newest image and the records behind it, written to a free slot, and switched to.
+//! Page materialization: builds a page from its newest image and pending records, writes it to a free slot, and points the page
+//! map at it.
 //!
-//! What must hold: a page's newest image was written whole, and the slot of the one before is not used again until a
-//! checkpoint names the new one. The log of a page whose image cannot be made is kept.
+//! Invariants: a page's newest image has been written completely, and the previous image's slot is not reused until a checkpoint
+//! refers to the new one. If a page cannot be materialized, its log is retained.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -20,15 +21,16 @@ use super::materializer::Materializer;
 use super::node_pages::NodePages;
 use super::store;
 
-/// Images made at once.
+/// The number of pages materialized concurrently.
 pub(super) const PAGES_AT_ONCE: usize = 16;
-/// The same while appends are slowed down for want of images.
+/// The number of pages materialized concurrently while appends are being throttled.
 pub(super) const PAGES_AT_ONCE_URGENT: usize = 64;
 
 type Running = VecDeque<oneshot::Receiver<Result<(), NodeError>>>;
 
 impl Materializer {
-    /// Makes images like [`Materializer::materialize`], few at once, and pauses for as long as that took while appends come in.
+    /// Like [`Materializer::materialize`], with low concurrency. If appends arrived meanwhile, it then sleeps for as long as it
+    /// worked.
     pub(super) async fn materialize_with_pauses(
         self: &Rc<Self>,
         pages: &[PageKey],
@@ -45,7 +47,7 @@ impl Materializer {
         Ok(())
     }
 
-    /// Makes images of these pages, `at_once` in parallel, if `filter` still accepts what is pending on them.
+    /// Materializes `pages`, `at_once` at a time, skipping those whose pending records `filter` no longer accepts.
     pub(super) async fn materialize(
         self: &Rc<Self>,
         pages: &[PageKey],
@@ -54,9 +56,9 @@ impl Materializer {
     ) -> Result<(), NodeError> {
         let mut running = VecDeque::with_capacity(at_once);
         for (n, (segment, page)) in pages.iter().copied().enumerate() {
-            // Not for each page: a checkpoint that cannot be written now would be tried again behind every one.
+            // Check only once per round, so that a checkpoint that cannot be written is not retried after every page.
             if n.is_multiple_of(at_once) && self.checkpointer.is_wanted() {
-                // Without it the page store would grow by every image made meanwhile, and memory by every block of the page map.
+                // Without a checkpoint, each new image would grow the page store and each dirty map block would stay in memory.
                 self.finish_images(&mut running, 0).await?;
                 let oldest = self.log.hot.borrow().first_file();
                 self.checkpointer.write_keeping_list(oldest).await?;
@@ -90,7 +92,7 @@ impl Materializer {
             let task = self.clone();
             self.context.host.spawn(Box::pin(async move {
                 let base = PageBase { lsn: last, slot };
-                // The receiver is gone when another image has failed, and with it the node.
+                // The send fails only if another image has failed, which stops the node.
                 let _ = sender.send(task.make_image(segment, plan, file, base).await);
             }));
             running.push_back(done);
@@ -98,7 +100,7 @@ impl Materializer {
         self.finish_images(&mut running, 0).await
     }
 
-    /// Waits for the oldest images until at most `left` are being made, and admits the appends for which that made room.
+    /// Waits for the oldest images until at most `left` are in progress, and admits the delayed appends that now fit.
     async fn finish_images(&self, running: &mut Running, left: usize) -> Result<(), NodeError> {
         while running.len() > left
             && let Some(first) = running.pop_front()
@@ -109,7 +111,7 @@ impl Materializer {
         Ok(())
     }
 
-    /// Makes one image, writes it to its slot and switches to it.
+    /// Builds one image, writes it to its slot and points the page map at it.
     async fn make_image(
         &self,
         segment: SegmentId,
@@ -143,7 +145,7 @@ impl Materializer {
 }
 
 impl NodePages {
-    /// Makes an image that came from a peer the page's newest, unless a newer one is there.
+    /// Installs a peer's image as the page's newest, unless the page already has a newer one.
     pub(crate) async fn install_peer_image(
         &self,
         segment: SegmentId,
@@ -160,7 +162,7 @@ impl NodePages {
         Ok(switched)
     }
 
-    /// Writes an image to a free slot that nothing names yet. `None` when the device is full.
+    /// Writes an image to a free slot without adding it to the page map. Returns `None` if the disk is full.
     pub(crate) async fn write_peer_image(&self, image: &Page) -> Result<Option<Slot>, NodeError> {
         let Some((file, slot)) = self.allocate_slot().await? else {
             return Ok(None);

@@ -1,5 +1,5 @@
-//! Frees the oldest log files: makes images of the pages that need them, writes the few batches that are left once more at the
-//! end of the log, and writes a checkpoint behind which the files are used again.
+//! Frees the oldest log files: materializes the pages that depend on them, relocates the few remaining batches to the end of the
+//! log, and writes a checkpoint after which the files can be recycled.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -15,17 +15,17 @@ use crate::metrics::METRICS;
 use super::materialize_batch::{FIRST, PageFilter};
 use super::materializer::Materializer;
 
-/// Pause before old log that something still needs is tried again.
+/// The delay before retrying to free old log that was still needed.
 pub(super) const PINNED_RETRY: Duration = Duration::from_secs(5);
 
 impl Materializer {
-    /// True while old log files are known to be needed still.
+    /// Whether the oldest log files were recently found to be still needed.
     pub(super) fn is_log_pinned(&self) -> bool {
         self.log.pinned_until.get().is_some_and(|at| self.context.host.now() < at)
     }
 
-    /// Truncation ranges are forgotten behind the log that they void something in. Where a volume is opened again and again and
-    /// hardly written, that log would stay for ever.
+    /// Schedules old log to be freed when a truncation list has grown too long. A range can be forgotten only after the log that
+    /// it affects is freed, which would never happen for a volume that is often reopened but rarely written.
     pub(super) fn discard_log_of_many_ranges(&self) {
         if let Some(file) = self.segments.borrow().last_file_of_many_ranges() {
             self.discard_below.set(self.discard_below.get().max(file + 1));
@@ -51,7 +51,7 @@ impl Materializer {
             self.materialize_log_file(oldest).await?;
             self.relocate_batches(oldest).await;
             if self.first_file_pending().is_some_and(|file| file <= oldest) {
-                // A reader holds an old read point, or the chain has a hole: only time helps.
+                // A reader holds an old read point, or the chain has a hole. The only option is to retry later.
                 tracing::debug!(file = oldest, "an old log file is still needed");
                 pinned = true;
                 break;
@@ -68,7 +68,7 @@ impl Materializer {
         Ok(())
     }
 
-    /// Nothing here needs the log below `file` any more: frees it, or holds it for the archive.
+    /// Releases the log below `file`, which no segment needs any more: frees it, or retains it for the archive.
     async fn release_log(&self, file: u32) -> Result<(), NodeError> {
         if !self.log.hold.is_on() {
             return self.checkpointer.write(file).await.map(drop);
@@ -77,7 +77,7 @@ impl Materializer {
         self.free_released_log().await
     }
 
-    /// Frees what is held for the archive, once that has it or too much is held.
+    /// Frees log that was retained for the archive, once it is archived or too much is retained.
     pub(super) async fn free_released_log(&self) -> Result<(), NodeError> {
         let hold = &self.log.hold;
         let (first, active) = {
@@ -91,7 +91,7 @@ impl Materializer {
         if free_to <= first {
             return Ok(());
         }
-        // Nothing should need it again. If something does, that counts.
+        // Released log should never be needed again, but keep it if it is.
         let needed = self.segments.borrow().oldest_file_needed().unwrap_or(active);
         let free_to = free_to.min(needed);
         if free_to <= first || !self.checkpointer.write(free_to).await? {
@@ -101,15 +101,16 @@ impl Materializer {
         Ok(())
     }
 
-    /// Makes an image of every page that needs one log file.
+    /// Materializes every page that has pending records in log files up to `number`.
     async fn materialize_log_file(self: &Rc<Self>, number: u32) -> Result<(), NodeError> {
         let floor = LogAddress::new(number + 1, 0);
-        // Nothing may be pending on a page any more by the time it is looked at: its block of the page map was read meanwhile, or
-        // the log was truncated.
+        // A page may have no pending records left when it is checked, because its map block was loaded or the log was truncated
+        // meanwhile.
         let starts_there = |records: &[PendingRecord]| records.first().is_some_and(|r| r.batch < floor);
         self.materialize_matching(&starts_there).await?;
         if self.first_file_pending().is_some_and(|file| file <= number) {
-            // Records that arrived out of order: the page needs the earlier records of its chain, wherever they lie.
+            // Records that arrived out of order can put a later record of a page in the old file. The page then needs all its
+            // earlier records too.
             let needs_it = |records: &[PendingRecord]| records.iter().any(|record| record.batch < floor);
             self.materialize_matching(&needs_it).await?;
         }
@@ -131,8 +132,8 @@ impl Materializer {
         Ok(())
     }
 
-    /// Moves the log that tails keep in files below `goal` to the end of the log, where it is little. True when some is left: a full
-    /// segment of the group does not have it yet, or cannot be reached.
+    /// Relocates the log that tail segments retain in files below `goal`, if it is small. Returns true if some remains, because a
+    /// full segment of the group does not have it yet or is unreachable.
     async fn relocate_tail_log(&self, goal: u32) -> bool {
         loop {
             let oldest = self.segments.borrow().oldest_file_needed().filter(|file| *file < goal);
@@ -157,9 +158,9 @@ impl Materializer {
         segments.segments().iter().flat_map(needed).collect()
     }
 
-    /// Writes the batches for which old log is still needed once more at the end of the log, if they are few. The last batches of
-    /// an idle volume, which no later batch reports durable, would pin all log behind them otherwise. Out of a damaged file all
-    /// batches are moved, however many: nothing else frees it while the writer is dead.
+    /// Appends the batches that still pin old log files to the log again, if they are few. Otherwise an idle volume's last
+    /// batches, which no later batch declares durable, would pin all later log. A damaged file has all its batches relocated,
+    /// however many, since nothing else frees it while the writer is down.
     async fn relocate_batches(&self, number: u32) {
         let batches = self.batches_needed(number);
         let bytes: u64 = batches.values().map(|(_, len)| u64::from(*len)).sum();
@@ -177,8 +178,8 @@ impl Materializer {
                 Ok(batch) => self.admission.queue.push(Some(Entry::Batch(batch)), None),
                 Err(error) => {
                     METRICS.error("relocate");
-                    tracing::error!(%error, "a batch cannot be moved; the log in front of it is kept");
-                    // It pins the file, so there is nothing to wait for.
+                    tracing::error!(%error, "cannot relocate a batch; its log file is retained");
+                    // The batch still pins the file, so there is no point in waiting.
                     return;
                 }
             }
@@ -186,8 +187,8 @@ impl Materializer {
         self.wait_until_relocated(number).await;
     }
 
-    /// Waits until the new copies are durable. On a slow or full device that may take too long: then the old copies still count.
-    /// Appends that are held back are not kept waiting for this.
+    /// Waits until the relocated batches are durable. Gives up after a timeout, as on a slow or full device, or as soon as appends
+    /// are delayed. The old copies then remain in use.
     async fn wait_until_relocated(&self, number: u32) {
         let host = &self.context.host;
         let deadline = host.now() + PINNED_RETRY;

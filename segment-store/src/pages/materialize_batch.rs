@@ -1,9 +1,8 @@
-//! Chooses which pages get an image when the log on disk or the record index is over its bound, and reads their records back
-//! together.
+//! Chooses the pages to materialize when the log or the record index exceeds its limit, and reads their records back together.
 //!
-//! An image costs a write of 8 KiB whether it takes up one record or thirty, so it takes up everything that is pending on its
-//! page, not only what lies in the oldest log. These records are spread over the whole log. A batch is therefore as many pages as
-//! memory has room for the records of, and one pass through the log reads them all.
+//! An image costs one 8 KiB write whether it absorbs one record or thirty, so it absorbs all pending records of its page, not only
+//! those in the oldest log. Those records are spread over the whole log. A batch therefore has as many pages as memory can hold
+//! the records of, and one pass over the log reads them all.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Bound, Range};
@@ -22,37 +21,36 @@ use crate::log::runs::{Limits, runs_within};
 use super::materializer::Materializer;
 use super::record_readback::PageRecordsBuilder;
 
-/// Pages looked at before other tasks of the thread have a turn.
+/// The number of pages to scan before yielding to other tasks.
 const PAGES_A_STEP: usize = 1024;
-/// Records copied before other tasks of the thread have a turn.
+/// The number of records to copy before yielding to other tasks.
 const RECORDS_A_STEP: usize = 4096;
-/// One transfer of log for many pages: small enough not to hold up a log write for long, which reaches the device behind all
-/// reads that are under way.
+/// The limits for one log read that serves many pages. It is small because a log write queues behind all reads in flight.
 const STRETCH: Limits = Limits { gap_bytes: 64 << 10, bytes: 256 << 10 };
-/// Transfers at once, and the same while appends are slowed down for want of images.
+/// The number of concurrent log reads. The `_URGENT` value applies while appends are being throttled.
 const STRETCHES_AT_ONCE: usize = 2;
 const STRETCHES_AT_ONCE_URGENT: usize = 4;
-/// Chains from so many records on count as equally long.
+/// Chains with this many records or more count as equally long.
 const LONGEST: usize = 256;
 
 /// A page of a segment.
 pub(super) type PageKey = (SegmentId, PageId);
-/// Decides by the records that may go into a page's image whether it gets one.
+/// Decides from a page's materializable records whether to materialize it.
 pub(super) type PageFilter<'a> = &'a dyn Fn(&[PendingRecord]) -> bool;
 
-/// Sorts before every page.
+/// The lowest page key, from which scans start.
 pub(super) const FIRST: PageKey = (SegmentId { volume: VolumeId(0), pg: PgId(0) }, PageId(0));
 
-/// How large a batch may be.
+/// The size limits of a batch of pages to materialize.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct BatchLimits {
-    /// Records that leave the record index.
+    /// The number of pending records that the batch absorbs.
     pub(super) records: usize,
-    /// Bytes of these records, which are in memory together.
+    /// The total size of those records, which are all in memory at once.
     pub(super) bytes: u64,
 }
 
-/// Pages that get their images together.
+/// A set of pages that are materialized together.
 #[derive(Debug, Default)]
 pub(super) struct PageBatch {
     pub(super) pages: Vec<PageKey>,
@@ -60,7 +58,7 @@ pub(super) struct PageBatch {
     bytes: u64,
 }
 
-/// A record, and the number of its page in the batch.
+/// A pending record and the index of its page in the batch.
 #[derive(Debug, Clone, Copy)]
 struct PageRecord {
     record: PendingRecord,
@@ -86,8 +84,8 @@ impl PageBatch {
     }
 }
 
-/// Visits some pages with pending records from `from` on, with those of their records that may go into an image, until `visit`
-/// returns false. Returns where to go on, if not at the end.
+/// Calls `visit` for a bounded number of pages starting at `from`, with their materializable records, until it returns false.
+/// Returns the page to continue at, or `None` at the end.
 fn scan_pages<'a>(
     segments: &'a BTreeMap<SegmentId, SegmentSlot>,
     from: PageKey,
@@ -112,7 +110,7 @@ fn scan_pages<'a>(
 }
 
 impl Materializer {
-    /// True when there is a page that could get an image.
+    /// Whether any page has records that can be materialized.
     pub(super) fn has_ready_page(&self) -> bool {
         let (segments, failed) = (self.segments.borrow(), self.failed_pages.pages());
         let (mut found, mut from) = (false, Some(FIRST));
@@ -125,7 +123,8 @@ impl Materializer {
         found
     }
 
-    /// Selects the next pages from `from` on that `filter` accepts. Also returns where to go on, if not at the end.
+    /// Selects a batch of pages that `filter` accepts, starting at `from`. Also returns the page to continue at, or `None` at the
+    /// end.
     pub(super) async fn select_pages(
         &self,
         from: PageKey,
@@ -149,13 +148,13 @@ impl Materializer {
                     true
                 })
             };
-            // The thread also serves requests.
+            // Yield, because this thread also serves requests.
             tokio::task::yield_now().await;
         }
         (batch, from)
     }
 
-    /// Takes the first of `pages` up to the limits. Also returns how many were looked at.
+    /// Builds a batch from a prefix of `pages`, up to the limits. Also returns the length of that prefix.
     pub(super) fn take_pages(&self, pages: &[PageKey], limits: BatchLimits) -> (PageBatch, usize) {
         let (mut batch, mut taken) = (PageBatch::default(), 0);
         let segments = self.segments.borrow();
@@ -191,8 +190,8 @@ impl Materializer {
         self.select_pages(FIRST, &|records| records.len() >= shortest, limits).await.0
     }
 
-    /// Reads the records of a batch and puts them side by side, page by page. Those in memory are copied first: they may have left
-    /// it by the time the others were read. Records that cannot be read here are read one by one later.
+    /// Reads a batch's records and groups them contiguously by page. Cached records are copied first, because they could be
+    /// evicted during the disk reads. Records that cannot be read here are read individually later.
     pub(super) async fn read_records(
         self: &Rc<Self>,
         batch: &mut PageBatch,
@@ -231,7 +230,7 @@ impl Materializer {
     }
 }
 
-/// How many records and bytes are pending in chains of each length.
+/// A histogram of pending records and bytes by chain length.
 #[derive(Debug)]
 struct Lengths([BatchLimits; LONGEST + 1]);
 
@@ -248,7 +247,7 @@ impl Lengths {
         of.bytes += chain.iter().map(|record| u64::from(record.len)).sum::<u64>();
     }
 
-    /// The length from which on all chains together fill the limits.
+    /// Returns the largest length such that the chains of at least that length fill `limits`, or 1 if all chains fit.
     fn shortest_within(&self, limits: BatchLimits) -> usize {
         let (mut records, mut bytes) = (0, 0);
         for (length, of) in self.0.iter().enumerate().rev() {

@@ -1,16 +1,16 @@
-//! The background task that turns log into page images. Pages with long chains get one ([`super::hot`]). When the log on disk
-//! is over its budget, the pages that need the oldest log files do ([`super::log_reclaim`]), so that a checkpoint can name the
-//! images and the files are used again. When the record index is more than five eighths full, the pages on which the most
-//! records are pending do ([`super::materialize_batch`]): at its bound appends are held back ([`crate::append_backpressure`]).
+//! The background task that turns log into page images. It materializes pages with many pending records ([`super::hot`]). When the
+//! log exceeds its budget, it materializes the pages that depend on the oldest files, so that those can be recycled after a
+//! checkpoint ([`super::log_reclaim`]). When the record index is more than 5/8 full, it materializes the pages with the most
+//! pending records ([`super::materialize_batch`]), because a full index delays appends ([`crate::append_backpressure`]).
 //!
-//! What must hold:
-//! - an image holds only records at or below [`crate::core::Segment::materialize_cap`]: durable for the volume, so that no
-//!   truncation can undo them, and older than any reader's read point;
-//! - log is freed, and a slot used again, only behind a durable checkpoint that no longer needs it, and behind every read that
-//!   began before;
-//! - the foreground comes first: while appends come in, this task pauses for as long as it works. It must not fall behind
-//!   either, for records that have left memory cost ten times as much. So hot pages get no pauses, and near the bounds it is the
-//!   log writer that pauses ([`super::write_throttle`]).
+//! Invariants:
+//! - An image contains only records at or below [`crate::core::Segment::materialize_cap`]. They are durable for the volume, so no
+//!   truncation can undo them, and they are not above any reader's read point.
+//! - Log is freed, and a slot is reused, only after a durable checkpoint that no longer needs it and after all earlier reads have
+//!   finished.
+//! - Foreground work has priority: while appends arrive, this task sleeps for as long as it works. It must not lag either, because
+//!   records evicted from the cache cost ten times as much. Hot pages are therefore processed without pauses, and near the limits
+//!   the log writer is throttled instead ([`super::write_throttle`]).
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -36,16 +36,16 @@ use super::node_pages::NodePages;
 use super::read::PageReader;
 use super::write_throttle::WritePressure;
 
-/// Pages worked on before the pressure is looked at again.
+/// The number of pages processed between checks of the write pressure.
 const PAGES_A_LOOK: usize = 4 * PAGES_AT_ONCE_URGENT;
 /// The task runs this often when nothing wakes it.
 const IDLE: Duration = Duration::from_millis(250);
-/// For every so many segments, the look through all of them waits one more [`IDLE`].
+/// The interval between scans of all segments grows by one [`IDLE`] per this many segments.
 const SEGMENTS_A_SURVEY: usize = 256;
-/// Longer than a writer takes to report how far the volume is durable, which it does five times a second.
+/// A time within which a writer is sure to report a new VDL, which it does five times per second.
 const VDL_REPORTED: Duration = Duration::from_millis(500);
 
-/// See the module.
+/// The state of the background task that materializes pages, writes checkpoints and frees log.
 pub(crate) struct Materializer {
     pub(super) context: Rc<Context>,
     pub(super) segments: Segments,
@@ -58,22 +58,22 @@ pub(crate) struct Materializer {
     pub(crate) checkpointer: Rc<Checkpointer>,
     pub(crate) failed_pages: FailedPages,
     wake: Rc<Notify>,
-    /// Images made since the start.
+    /// The number of images written since startup.
     pub(super) images_made: Cell<u64>,
-    /// When appends that have no room are admitted again because the VDL stands still.
+    /// The earliest time at which a stalled VDL may again force delayed appends to be admitted.
     admit_required_at: Cell<Duration>,
-    /// When all segments are next looked through, for what is not urgent.
+    /// When to next scan all segments for non-urgent work.
     survey_at: Cell<Duration>,
     /// Log files below this number are freed even if the log is within its budget.
     pub(super) discard_below: Cell<u32>,
 }
 
-/// Which bounds are exceeded.
+/// The limits that are currently exceeded.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ExceededBounds {
-    /// Log on disk, or batches in it, of which memory holds an entry each.
+    /// Whether the log exceeds its size budget, or has more batches than memory may track.
     pub(super) log: bool,
-    /// The record index.
+    /// Whether the record index has reached its low mark, or appends are being delayed.
     pub(super) record_index: bool,
 }
 
@@ -83,7 +83,7 @@ impl ExceededBounds {
     }
 }
 
-/// Pending records from which on the record index is shrunk, before its bound is reached.
+/// Returns the number of pending records at which the materializer starts shrinking the record index, before it is full.
 pub(crate) fn record_index_low_mark(options: &NodeOptions) -> usize {
     options.pending_records_max / 8 * 5
 }
@@ -116,8 +116,8 @@ impl Materializer {
         })
     }
 
-    /// A segment was dropped: frees its space with the next checkpoint, and log files below `file`, in which no other segment has
-    /// anything.
+    /// Cleans up after a dropped segment: frees its space at the next checkpoint, and frees the log files below `file`, which no
+    /// other segment uses.
     pub(crate) fn forget_segment(&self, segment: SegmentId, file: u32) {
         self.failed_pages.forget_segment(segment);
         self.checkpointer.request();
@@ -144,7 +144,7 @@ impl Materializer {
         }
     }
 
-    /// Does all the work there is now. `idle`: also work that takes long to find and can wait for a quiet moment.
+    /// Performs one round of all due work. If `idle` is set, also does non-urgent work that is expensive to find.
     pub(crate) async fn run_once(self: &Rc<Self>, idle: bool) -> Result<(), NodeError> {
         self.pages.reclaim_freed_space().await?;
         if !self.pages.is_device_full() {
@@ -163,7 +163,7 @@ impl Materializer {
         let exceeded = self.exceeded_bounds();
         let can_free_log = !self.pages.is_device_full() && !self.is_log_pinned();
         let must_discard = self.discard_below.get() > self.log.first_needed_file();
-        // Judged before the log is freed, which takes long: the index may shrink whatever pins old log files.
+        // Decide this before the slow freeing of log: the index can shrink even if old log files are pinned.
         let can_shrink_index = exceeded.record_index && !self.pages.is_device_full();
         if (exceeded.log || must_discard) && can_free_log {
             self.free_old_log().await?;
@@ -193,8 +193,8 @@ impl Materializer {
         METRICS.page_store_free.set(free as i64);
     }
 
-    /// Admits appends that were held back, as far as there is room. When no image can be made, so that no room will come, admits
-    /// the batches that move the point up to which images may be made; on a full device, where that does not help, refuses all.
+    /// Admits the delayed appends that fit. If no page can be materialized, so that no room will be freed, it admits the batches
+    /// that advance the materialization limit. On a full disk, where that would not help, it rejects them all.
     fn admit_held_appends(&self) {
         self.admission.admit_held();
         if !self.admission.is_holding() {
@@ -232,7 +232,7 @@ impl Materializer {
         let max = self.context.options.pending_records_max;
         loop {
             let pending = self.segments.borrow().pending_records();
-            // An append that is held back may be larger than what is free.
+            // A delayed append may need more room than is free, so free extra.
             let for_held = if self.admission.is_holding() { max / 4 } else { 0 };
             let records = pending.saturating_sub(max / 2).max(for_held);
             if records == 0 || self.context.has_failed() || self.pages.is_device_full() {
@@ -247,23 +247,23 @@ impl Materializer {
                 return Ok(());
             }
             if self.checkpointer.is_list_due() && !self.is_log_pinned() {
-                // This loop may go on for as long as appends come in.
+                // Checkpoint here, because this loop can run for as long as appends keep arriving.
                 let oldest = self.log.hot.borrow().first_file();
                 self.checkpointer.write(oldest).await?;
             }
         }
     }
 
-    /// Limits of a batch of at most `records`. Memory holds no more bytes of records that are read back than a log file has, and
-    /// half as many records as the index.
+    /// Returns the limits for a batch of at most `records` records. A batch holds at most one log file's worth of bytes, and at
+    /// most half of the record index's capacity.
     pub(super) fn batch_limits(&self, records: usize) -> BatchLimits {
         let options = &self.context.options;
         let records = records.min(options.pending_records_max / 2).max(1);
         BatchLimits { records, bytes: options.log_file_bytes }
     }
 
-    /// Makes images of a batch of pages, whose records are read back together. `hot`: records keep coming to these pages, so there
-    /// are no pauses.
+    /// Materializes a batch of pages, reading their records back together. If `hot` is set, the pages keep receiving records, so
+    /// there are no pauses.
     pub(super) async fn materialize_batch(
         self: &Rc<Self>,
         mut batch: PageBatch,

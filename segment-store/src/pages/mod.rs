@@ -1,6 +1,5 @@
-//! Pages: made from the log when they are asked for, and in the background when their chain has grown long or the log
-//! too large. Materializing is never needed for correctness: a page is its base image and its pending records, wherever
-//! the line between the two lies.
+//! Builds pages from the log: on demand for reads, and in the background when a page has many pending records or the log is too
+//! large. Materialization is never needed for correctness, because a page always equals its base image plus its pending records.
 
 pub(crate) mod blocks;
 pub(crate) mod checkpoint;

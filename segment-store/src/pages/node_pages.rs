@@ -1,5 +1,5 @@
-//! The page store as the tasks of a node share it: free slots, and space that comes back once no checkpoint names it and no
-//! reader looks at it any more. Freed log files come back the same way.
+//! The page store as shared by a node's tasks: slot allocation, and reclaiming of slots and log files once no checkpoint refers to
+//! them and no reader uses them.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -19,27 +19,27 @@ use crate::outage::Outage;
 use super::pins::Pins;
 use super::store::{self, PageStore};
 
-/// Runs of slots given back by one call.
+/// The maximum number of slot runs returned to the file system per call.
 const RETURNED_AT_ONCE: usize = 64;
-/// Pause before space is looked for again on a full device.
+/// The delay before retrying an allocation on a full disk.
 const FULL_RETRY: Duration = Duration::from_secs(5);
 
-/// Space that the newest checkpoint no longer names.
+/// Slots and log files that the newest checkpoint no longer refers to.
 #[derive(Debug)]
 pub(crate) struct Freed {
     pub(super) slots: Vec<Slot>,
     pub(super) log_files: Vec<(u32, FileId)>,
 }
 
-/// See the module.
+/// A node's page store with its reader pins and disk-full state.
 pub(crate) struct NodePages {
     pub(crate) context: Rc<Context>,
     pub(crate) segments: Segments,
     pub(crate) log: Rc<NodeLog>,
     pub(crate) store: RefCell<PageStore>,
-    /// Taken by readers before they look places up.
+    /// Readers take a pin before they look up slots or log addresses.
     pub(crate) pins: Pins<Freed>,
-    /// The file grows for one task at a time.
+    /// Ensures that only one task at a time grows the file.
     growing: Mutex<()>,
     full_until: Cell<Option<Duration>>,
     no_space_for_images: Outage,
@@ -82,7 +82,7 @@ impl NodePages {
         self.no_space_for_images.lasts(now).max(self.no_space_for_checkpoint.lasts(now))
     }
 
-    /// The device had no space for `what`: nothing that needs some is tried for a while.
+    /// Records that the disk had no space for `what`, and suspends work that needs space for a while.
     pub(super) fn on_device_full(&self, outage: &Outage, what: &str) {
         METRICS.error("disk_full");
         if outage.begin(self.context.host.now()) {
@@ -125,7 +125,7 @@ impl NodePages {
         }
     }
 
-    /// Ends the outage for images once there is space again, also when no image is to be written.
+    /// Probes for free space, so that a disk-full outage ends even if no image needs to be written.
     pub(super) async fn look_for_space(&self) -> Result<(), NodeError> {
         if self.no_space_for_images.is_on()
             && !self.is_device_full()
@@ -136,12 +136,12 @@ impl NodePages {
         Ok(())
     }
 
-    /// Frees slots that hold nothing, or nothing that was ever named.
+    /// Frees slots immediately. Neither the page map nor a checkpoint may still refer to them.
     pub(crate) fn release(&self, slots: impl IntoIterator<Item = Slot>) {
         self.store.borrow_mut().release(slots);
     }
 
-    /// Gives the device back what the page store does not use and will not use soon.
+    /// Returns surplus free space of the page store to the file system.
     pub(super) async fn return_free_space(&self) -> Result<(), NodeError> {
         // The file must not grow meanwhile. The number of runs is bounded so that an allocation does not wait for long.
         let _turn = self.growing.lock().await;
@@ -156,7 +156,7 @@ impl NodePages {
         Ok(())
     }
 
-    /// Makes freed space usable again once no reader can look at it any more.
+    /// Makes freed slots and log files reusable once no reader has them pinned.
     pub(super) async fn reclaim_freed_space(&self) -> Result<(), NodeError> {
         for freed in self.pins.collect() {
             self.release(freed.slots);
@@ -168,8 +168,8 @@ impl NodePages {
         self.delete_excess_log_files().await
     }
 
-    /// Deletes empty log files beyond what the log's budget calls for. One stays for when the active file is full: a file that is
-    /// used again need not be written with zeros.
+    /// Deletes empty log files in excess of the log budget. One is kept for when the active file fills, because a recycled file
+    /// needs no zero-filling.
     async fn delete_excess_log_files(&self) -> Result<(), NodeError> {
         let Context { disk, options, .. } = &*self.context;
         loop {

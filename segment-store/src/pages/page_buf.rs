@@ -1,5 +1,5 @@
-//! A page where direct I/O reads and writes it: an image is checked, changed, served and written again in the memory that the
-//! device wrote it to. A copy of what the processor has not seen yet costs more than the checksum over it.
+//! A page in a direct I/O buffer, so that an image can be verified, modified, served and rewritten without copying. Copying data
+//! that is not in the CPU cache costs more than checksumming it.
 
 use std::ops::{Deref, DerefMut};
 
@@ -8,7 +8,7 @@ use sextant_redo::{PAGE_SIZE, Page};
 
 use crate::disk::AlignedBuf;
 
-/// See the module.
+/// One page in an aligned buffer.
 #[derive(Debug)]
 pub(crate) struct PageBuf(AlignedBuf);
 
@@ -18,12 +18,12 @@ impl PageBuf {
         PageBuf(AlignedBuf::zeroed(PAGE_SIZE))
     }
 
-    /// The page that a buffer holds; `None` where it is of another length.
+    /// Wraps a buffer as a page. Returns `None` if it is not exactly one page long.
     pub(super) fn of(buffer: AlignedBuf) -> Option<PageBuf> {
         (buffer.len() == PAGE_SIZE).then_some(PageBuf(buffer))
     }
 
-    /// A copy that outlives the disk's buffers.
+    /// Copies the page out of its I/O buffer.
     pub(crate) fn to_page(&self) -> Page {
         Page::copy_of(self)
     }

@@ -1,17 +1,17 @@
-//! When freed space may really be used again: not before every read that began earlier has ended.
+//! Deferred reuse of freed space: a slot or log file is reused only after every read that began before it was freed has ended.
 //!
-//! A reader takes a pin before it looks places up and drops it behind its last read. Freed places wait behind the pins
-//! that were out when they were freed.
+//! A reader takes a pin before it looks up locations and drops it after its last read. Freed space waits for the pins that existed
+//! when it was freed.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// Held while places that were looked up are read.
+/// A guard that prevents reuse of the slots and log files that a reader has looked up.
 #[derive(Debug, Clone)]
 pub(crate) struct Pin(#[expect(dead_code, reason = "its count is what matters")] Rc<()>);
 
-/// See the module.
+/// Tracks generations of pins, and the freed space that waits for each.
 #[derive(Debug)]
 pub(crate) struct Pins<T> {
     current: RefCell<Rc<()>>,
@@ -23,19 +23,19 @@ impl<T> Pins<T> {
         Pins { current: RefCell::new(Rc::new(())), waiting: RefCell::default() }
     }
 
-    /// Keeps what can be looked up now from being used again.
+    /// Takes a pin, which prevents reuse of everything that can be looked up now.
     pub(crate) fn pin(&self) -> Pin {
         Pin(self.current.borrow().clone())
     }
 
-    /// Nothing can look `freed` up from now on.
+    /// Queues `freed` for reuse once all current pins are dropped. New readers must not be able to look it up.
     pub(crate) fn retire(&self, freed: T) {
         let before = self.current.replace(Rc::new(()));
         self.waiting.borrow_mut().push_back((before, freed));
     }
 
-    /// What may be used again now. Readers of an older generation may still hold what a younger one freed, so places
-    /// come back in the order in which they were freed.
+    /// Returns the retired items that can now be reused. They are returned in retirement order, because a reader of an older
+    /// generation may still use what a newer generation freed.
     pub(crate) fn collect(&self) -> Vec<T> {
         let mut waiting = self.waiting.borrow_mut();
         let mut free = Vec::new();

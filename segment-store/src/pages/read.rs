@@ -23,15 +23,16 @@ use super::records::Records;
 use super::replay::{self, Base, Unmade};
 use super::store;
 
-/// Records from which on a page for a client is built on the worker thread. Fewer are applied sooner on this thread, because the
-/// worker may have other pages to build first.
+/// A client read with at least this many records is built on the worker thread. Fewer records are applied sooner inline, because
+/// the worker may have a backlog.
 pub(super) const ASIDE: usize = 64;
-/// The same for an image in the background: this thread is to serve clients. Handing a page over takes as long as some records.
+/// The worker thread threshold for background images. It is lower, to keep this thread free for clients, but a handover costs as
+/// much as applying several records.
 const ASIDE_IMAGE: usize = 16;
-/// Transfers from the disk at once for one request.
+/// The maximum number of concurrent disk reads for one request.
 pub(super) const READS_AT_ONCE: usize = 32;
 
-/// See the module.
+/// Builds pages from their base images and pending records.
 pub(crate) struct PageReader {
     context: Rc<Context>,
     pub(super) log: Rc<NodeLog>,
@@ -55,8 +56,8 @@ impl PageReader {
         })
     }
 
-    /// Builds the page if all it takes is a few records in memory. A record that memory holds wrong may be right on the disk, so
-    /// that is no error here.
+    /// Builds the page if it needs only a few cached records, and otherwise returns `None`. A cached record with a bad checksum
+    /// also gives `None`, because the copy on disk may be intact.
     pub(crate) fn try_in_memory(
         &self,
         segment: SegmentId,
@@ -73,7 +74,8 @@ impl PageReader {
         }
     }
 
-    /// Builds the page, sealed, and names the slowest source that it took. The caller holds a pin taken before the plan was made.
+    /// Builds the page with its checksum set, and returns the name of the slowest source used. The caller must hold a pin taken
+    /// before the plan was made.
     pub(crate) async fn build_page(
         &self,
         segment: SegmentId,
@@ -82,7 +84,7 @@ impl PageReader {
         self.build(segment, plan, ASIDE).await
     }
 
-    /// Builds the page for an image of it.
+    /// Builds the page for background materialization.
     pub(super) async fn build_image(
         &self,
         segment: SegmentId,
@@ -105,7 +107,7 @@ impl PageReader {
         self.build_of(plan, (records, "memory"), aside).await
     }
 
-    /// Builds a page whose image is known, with those of its records that are at hand, and where they came from.
+    /// Builds a page from a resolved plan, given the records that are already in memory and the name of their source.
     pub(super) async fn build_of(
         &self,
         plan: PagePlan,
@@ -175,7 +177,8 @@ impl PageReader {
         }
     }
 
-    /// Plan and records come back, to be dropped on the thread whose buffers they hold.
+    /// Applies the records once. Also returns the plan and the records, so that they are dropped on the thread that owns their
+    /// buffers.
     async fn replay_once(
         &self,
         (plan, base, records): Parts,

@@ -1,8 +1,8 @@
-//! Builds pages that are asked for together.
+//! Builds the pages of a multi-page read.
 //!
-//! Most pages of a table that is read are as their images in the page store have them. Images that lie side by side there come by one
-//! transfer, and are served from the memory that it filled. Those of a table that was loaded lately are in the log alone, where they lie
-//! side by side, too. The records of all these pages come by few transfers, and each page is built as if it were asked for singly.
+//! In a table scan, most pages have no pending records. Their images are fetched with one read per run of adjacent slots, and
+//! served directly from the read buffer. The pages of a recently loaded table exist only in the log, where they are also adjacent.
+//! Their records are fetched with a few reads, and each page is then built as for a single read.
 
 use bytes::Bytes;
 use sextant_redo::wire::{PageResult, SegmentError};
@@ -16,17 +16,17 @@ use super::read::{ASIDE, PageReader, READS_AT_ONCE};
 use super::records::Records;
 use super::store;
 
-/// Images of one transfer at most: small enough not to hold up a write for long. So many are checked before other tasks of the thread have
-/// their turn.
+/// The maximum number of images per disk read, small enough not to delay a write for long. The task also yields after verifying
+/// this many.
 const RUN_PAGES: usize = 16;
 
-/// One of the pages, and the slowest source that it took.
+/// The result for one page, and the name of the slowest source used.
 pub(crate) type Built = (Result<PageResult, SegmentError>, &'static str);
 
-/// An image in the page store, and the place of its plan.
+/// An image in the page store, and the index of its plan.
 type Stored = (PageBase, usize);
 
-/// The images that pages consist of, by their slots, as runs that one transfer brings.
+/// Sorts the images by slot and splits them into runs of adjacent slots, each of which takes one read.
 fn runs(stored: &mut [Stored]) -> Vec<&[Stored]> {
     stored.sort_unstable_by_key(|(base, _)| base.slot);
     let side_by_side = stored.chunk_by(|(base, _), (next, _)| base.slot.0 + 1 == next.slot.0);
@@ -34,7 +34,7 @@ fn runs(stored: &mut [Stored]) -> Vec<&[Stored]> {
 }
 
 impl PageReader {
-    /// Builds the pages, sealed, in the order of their plans. The caller holds a pin taken before these were made.
+    /// Builds the pages in plan order, with their checksums set. The caller must hold a pin taken before the plans were made.
     pub(crate) async fn build_pages(&self, segment: SegmentId, mut plans: Vec<PagePlan>) -> Vec<Built> {
         self.pages.resolve_plans(segment, &mut plans).await;
         let mut built = self.read_images(&plans).await;
@@ -54,7 +54,7 @@ impl PageReader {
         built.into_iter().flatten().collect()
     }
 
-    /// The records of each page, and where they came from. Those of a transfer that fails stay missing.
+    /// Gathers each page's records and the name of their source. Records whose read fails stay missing.
     async fn read_records(&self, segment: SegmentId, plans: Vec<&PagePlan>) -> Vec<(Records, &'static str)> {
         let mut all: Vec<_> =
             plans.iter().map(|plan| (self.records_in_memory(segment, plan), "memory")).collect();
@@ -83,8 +83,8 @@ impl PageReader {
         all
     }
 
-    /// Those pages that are zero, or an image with nothing to be applied to it. A transfer that fails says nothing about any one of its
-    /// pages: they are left out.
+    /// Returns the pages that need no replay: zero pages, and images without pending records. The pages of a failed read are left
+    /// as `None`, since the failure does not identify a bad page.
     async fn read_images(&self, plans: &[PagePlan]) -> Vec<Option<Built>> {
         let mut built: Vec<Option<Built>> = Vec::with_capacity(plans.len());
         let mut stored = Vec::with_capacity(plans.len());

@@ -1,25 +1,25 @@
-//! Records of one page that were read back to be put into its image. They lie all over the log; here they lie side by side in
-//! the order in which they are applied, so that the processor finds each behind the one before.
+//! One page's records, read back from the log for materialization. They are scattered in the log, and are stored here contiguously
+//! in apply order for cache locality.
 
 use bytes::Bytes;
 
 use crate::core::{LogAddress, PendingRecord};
 
-/// See the module.
+/// One page's records in a contiguous buffer, indexed by log address.
 #[derive(Debug, Default)]
 pub(crate) struct PageRecords {
     bytes: Bytes,
-    /// Where each lies in the log, ascending, and where in `bytes`.
+    /// Each record's log address, in ascending order, and its offset in `bytes`.
     places: Vec<(LogAddress, u32)>,
 }
 
 impl PageRecords {
-    /// All of them.
+    /// Returns the buffer that holds all the records.
     pub(super) fn bytes(&self) -> &Bytes {
         &self.bytes
     }
 
-    /// Where the record starts in the bytes, if it is here: looked for at `next` first, which becomes the place behind it.
+    /// Returns the record's offset in the buffer, if present. `next` is a search hint, and is set to the index after the match.
     pub(super) fn find(&self, record: &PendingRecord, next: &mut usize) -> Option<u32> {
         let at = record.at();
         let found = match self.places.get(*next) {
@@ -31,7 +31,7 @@ impl PageRecords {
     }
 }
 
-/// Gathers them.
+/// A builder for `PageRecords`.
 #[derive(Debug, Default)]
 pub(super) struct PageRecordsBuilder {
     bytes: Vec<u8>,
@@ -39,19 +39,19 @@ pub(super) struct PageRecordsBuilder {
 }
 
 impl PageRecordsBuilder {
-    /// Room for so many records and bytes.
+    /// Creates a builder with capacity for `records` records and `bytes` bytes.
     pub(super) fn with_capacity(records: usize, bytes: usize) -> PageRecordsBuilder {
         PageRecordsBuilder { bytes: Vec::with_capacity(bytes), places: Vec::with_capacity(records) }
     }
 
-    /// Adds one. The order does not matter, but they are found sooner in that of the log.
+    /// Adds a record. Any order works, but log order is fastest.
     pub(super) fn push(&mut self, at: LogAddress, record: &[u8]) {
         self.places.push((at, self.bytes.len() as u32));
         self.bytes.extend_from_slice(record);
     }
 
     pub(super) fn finish(mut self) -> PageRecords {
-        // Few stretches, each in order: this merges them.
+        // The input consists of a few sorted runs, which the stable sort merges.
         self.places.sort_by_key(|place| place.0);
         PageRecords { bytes: Bytes::from(self.bytes), places: self.places }
     }

@@ -1,5 +1,5 @@
-//! Where the records of a page lie in memory: in the newest log, in what was read back for many pages, in what was read for this
-//! one. What holds them is held once for all records in it, not once for each.
+//! Locates a page's records in memory: in the log cache, in a materializer batch, or in buffers read for this page. Each buffer is
+//! referenced once, not once per record.
 
 use bytes::Bytes;
 
@@ -8,43 +8,42 @@ use crate::log::LogCache;
 
 use super::record_readback::PageRecords;
 
-/// See the module. In the order in which they are applied; some may be missing. What was read from the disk is not checked yet; what
-/// is still in memory was when it came.
+/// The bytes of a page's records, in apply order. Some may be missing. Records read from disk are not verified yet, while those
+/// from the log cache were verified on arrival.
 #[derive(Debug)]
 pub(super) struct Records {
     held: Vec<Bytes>,
     places: Vec<Option<Place>>,
 }
 
-/// How many records ahead memory is asked: about as many as it has time for meanwhile.
+/// The prefetch distance in records, chosen to cover memory latency.
 const AHEAD: usize = 6;
-/// What one line of the processor's cache holds, and how much of a record is asked for ahead: behind that the processor sees by
-/// itself how it goes on.
+/// The CPU cache line size, and (`LINES`) the number of lines to prefetch per record. The hardware prefetcher handles the rest.
 const LINE: usize = 64;
 const LINES: usize = 4;
 
-/// Has the processor fetch `bytes` ahead: the records of a page lie apart in the log, and it would wait for each.
+/// Prefetches `bytes` into the CPU cache. A page's records are scattered in the log, so each would otherwise be a cache miss.
 fn prefetch(bytes: &[u8]) {
     #[cfg(target_arch = "x86_64")]
     for line in bytes.chunks(LINE).take(LINES) {
         use std::arch::x86_64::{_MM_HINT_T0, _mm_prefetch};
-        // SAFETY: it reads nothing; any address would do.
+        // SAFETY: a prefetch does not dereference its pointer, so any address is valid.
         unsafe { _mm_prefetch::<_MM_HINT_T0>(line.as_ptr().cast()) };
     }
     #[cfg(not(target_arch = "x86_64"))]
     let _ = (bytes, LINE, LINES);
 }
 
-/// Where one lies.
+/// The location of one record: the index of its buffer and its offset.
 #[derive(Debug, Clone, Copy)]
 struct Place {
     held: u32,
     start: u32,
-    /// It has not left memory since it was checked.
+    /// Whether the record has stayed in memory since its checksum was verified.
     checked: bool,
 }
 
-/// A group of the log's cache that is held.
+/// A write group from the log cache that `Records` holds a reference to.
 struct Group {
     held: u32,
     start: LogAddress,
@@ -63,7 +62,7 @@ impl Group {
 }
 
 impl Records {
-    /// Those of `wanted` that are in memory.
+    /// Collects the records of `wanted` that are already in memory.
     pub(super) fn in_memory(
         wanted: &[PendingRecord],
         read_back: Option<&PageRecords>,
@@ -94,12 +93,12 @@ impl Records {
         self.held.len() as u32 - 1
     }
 
-    /// Which are not here.
+    /// Returns the indexes of the records that are not in memory.
     pub(super) fn missing(&self) -> Vec<usize> {
         (0..self.places.len()).filter(|n| self.places[*n].is_none()).collect()
     }
 
-    /// Some are here now: `bytes` start where the first of them does.
+    /// Adds records that were read from disk. `bytes` must start at the first of them.
     pub(super) fn put<'a>(
         &mut self,
         some: impl IntoIterator<Item = (usize, &'a PendingRecord)>,
@@ -120,8 +119,7 @@ impl Records {
         Some((bytes, place.checked))
     }
 
-    /// The bytes of the n-th of `wanted`, if they are here and those that were written. Asked for in order they
-    /// are in the processor's cache by then.
+    /// Returns the bytes of `wanted[n]` if they are present and verified. Also prefetches a later record, for in-order access.
     pub(super) fn checked(&self, n: usize, wanted: &[PendingRecord]) -> Option<&[u8]> {
         if let Some(later) = wanted.get(n + AHEAD) {
             prefetch(self.bytes(n + AHEAD, later).unwrap_or_default().0);
@@ -131,7 +129,7 @@ impl Records {
         (checked || crc32c::crc32c(bytes) == record.crc).then_some(bytes)
     }
 
-    /// Which of them are missing, or not what was written.
+    /// Returns the indexes of the records that are missing or fail their checksum.
     pub(super) fn wrong(&self, wanted: &[PendingRecord]) -> Vec<usize> {
         (0..wanted.len()).filter(|n| self.checked(*n, wanted).is_none()).collect()
     }

@@ -1,5 +1,4 @@
-//! One page out of its parts: the base image, then the records, each checked. It takes the processor and nothing else, so it is
-//! done on whichever thread has time.
+//! Builds a page by applying verified records to its base image. This is purely CPU work, so it can run on any thread.
 
 use sextant_redo::wire::SegmentError;
 use sextant_redo::{Record, apply, page};
@@ -16,22 +15,22 @@ use super::store;
 pub(super) enum Base {
     /// The zero page.
     Zero(PageBuf),
-    /// What the page store gave for the image, unchecked.
+    /// The unverified result of reading the image from the page store, and the expected image.
     Image(std::io::Result<AlignedBuf>, PageBase),
 }
 
-/// Why there is no page.
+/// Why a page could not be built.
 #[derive(Debug)]
 pub(super) enum Unmade {
-    /// A record is missing or not what was written: the disk may have what memory has not. The base is as it was.
+    /// A record is missing or fails its checksum, so the caller should reread it from disk. The base is returned unchanged.
     Records(Base),
-    /// This copy cannot make the page.
+    /// The page's data is corrupt on this segment.
     Damaged(SegmentError),
 }
 
-/// Makes the page, sealed.
+/// Builds the page and sets its checksum.
 pub(super) fn replay_page(plan: &PagePlan, base: Base, records: &Records) -> Result<PageBuf, Unmade> {
-    // All of them before the first is applied: the second look finds them in the processor's cache.
+    // Verify all records before applying any. The second pass then finds them in the CPU cache.
     let mut bytes = Vec::with_capacity(plan.records.len());
     for n in 0..plan.records.len() {
         match records.checked(n, &plan.records) {
@@ -55,7 +54,7 @@ fn apply_records(mut target: PageBuf, plan: &PagePlan, records: &[&[u8]]) -> Res
         }
         apply(&record, &mut target).map_err(|error| damaged(error.to_string()))?;
     }
-    // An image that nothing was applied to is sealed as it came.
+    // An unmodified image already has a valid checksum.
     if plan.base.is_none() || !records.is_empty() {
         page::seal(&mut target);
     }

@@ -1,5 +1,5 @@
-//! The page map and the list of pending records across restarts: little memory, little log read, damage found, old formats
-//! refused.
+//! Tests of the page map and the list of pending records across restarts: bounded memory, bounded replay, detection of corruption,
+//! and rejection of old formats.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -30,7 +30,7 @@ fn pending(node: &Rc<Node>) -> BTreeMap<PageId, Vec<PendingRecord>> {
     pages.map(|(page, chain)| (page, chain.to_vec())).collect()
 }
 
-/// Batches over pages of more blocks of the map than memory may hold.
+/// Appends batches that touch more page map blocks than the cache can hold.
 async fn fill_wide(node: &Rc<Node>, writer: &mut Writer, count: u64) {
     for n in 0..count {
         writer.vdl = writer.last;
@@ -97,7 +97,7 @@ fn a_start_reads_only_the_log_behind_the_list() {
         });
         assert!(chains[0] == chains[1], "the same batches are in the log");
         assert_eq!(again.log.hot.borrow().first_sequence(first), node.log.hot.borrow().first_sequence(first));
-        // Damage in front is not looked at now; it is found when that log is used.
+        // Startup does not detect corruption before the replay position. It is found when that log is read.
         let name = crate::log::file_name(first);
         image.get_mut(&name).expect("there")[4096 + 50] ^= 1;
         assert!(open(image.clone()).await.is_ok());
@@ -126,7 +126,7 @@ fn damaged_blocks_and_lists_are_found_at_the_start() {
         assert!(matches!(&error, NodeError::Recovery(RecoveryError::Damaged { .. })), "{error}");
         assert!(error.to_string().contains(PAGE_FILE), "{error}");
 
-        // Without its block a page is not served; with the block restored it still is not, for its images may be gone.
+        // A page is not served without its map block. Restoring the block must not help, because its slots may have been reused.
         let (node, disk) = open(damage(block.slot)).await.expect("opens");
         let page = PageId(block.number * BLOCK_PAGES);
         let served = node.page_at(SEGMENT, page, writer.last).await;

@@ -1,4 +1,4 @@
-//! A page store that does not keep up: log waits at the door, and nothing else does.
+//! Back-pressure tests: when materialization lags, appends are delayed but other requests are not.
 
 use std::cell::RefCell;
 use std::ops::Range;
@@ -18,7 +18,7 @@ use crate::testing::{
 };
 
 const ROOM: usize = 100;
-/// Records of each batch here.
+/// The number of records per batch in these tests.
 const BATCH: usize = 30;
 const CONNECTION: u64 = 1;
 
@@ -33,14 +33,14 @@ impl ReplySink for Replies {
     fn flush(&self) {}
 }
 
-/// A node with little room, and somebody who talks to it.
+/// A node with a small record index, and a client connected to it.
 struct Talk {
     node: Rc<Node>,
     disk: Rc<MemoryDisk>,
     clock: Clock,
     replies: Rc<Replies>,
     writer: Writer,
-    /// Most records in no page so far.
+    /// The peak number of pending records so far.
     most: usize,
     asked: u64,
 }
@@ -62,7 +62,7 @@ impl Talk {
         talk
     }
 
-    /// A batch that says that all before it is durable, and old if `old`.
+    /// Builds a batch that advances the VDL past all earlier batches, and the PGMRPL too if `old` is set.
     fn batch(&mut self, n: u64, old: bool) -> Request {
         self.writer.vdl = self.writer.last;
         if old {
@@ -71,14 +71,14 @@ impl Talk {
         self.more(n)
     }
 
-    /// A batch that says nothing new of what is durable.
+    /// Builds a batch that does not advance the VDL.
     fn more(&mut self, n: u64) -> Request {
         let changes: Vec<(u64, u8)> =
             (0..BATCH as u64).map(|c| ((n * 7 + c) % 40, ((n + c) % 200) as u8)).collect();
         append(1, self.writer.batch(&changes))
     }
 
-    /// Asks, and lets the log be written; the request's number.
+    /// Sends a request, lets the log be written, and returns the request's ID.
     async fn ask(&mut self, request: Request) -> u64 {
         self.asked += 1;
         self.node.on_request(Ticket { connection: CONNECTION, request: self.asked }, request);
@@ -86,7 +86,7 @@ impl Talk {
         self.asked
     }
 
-    /// As [`Talk::ask`], of so many batches.
+    /// Sends one batch for each of `numbers`, like [`Talk::ask`].
     async fn ask_batches(&mut self, numbers: Range<u64>, old: bool) -> Vec<u64> {
         let mut asked = Vec::new();
         for n in numbers {
@@ -101,7 +101,7 @@ impl Talk {
         self.most = self.most.max(self.node.segments.borrow().pending_records());
     }
 
-    /// The background goes round once, beside the writing of the log.
+    /// Runs one round of the materializer while writing the log.
     async fn round(&mut self) {
         let node = self.node.clone();
         let work = node.materializer.run_once(true);
@@ -127,7 +127,7 @@ impl Talk {
         replies.iter().find(|(of, _)| *of == request).map(|(_, reply)| reply.clone())
     }
 
-    /// Requests among these that were taken, in the order of the answers.
+    /// Returns those of `requests` that were acknowledged, in reply order.
     fn taken(&self, requests: &[u64]) -> Vec<u64> {
         let replies = self.replies.0.borrow();
         let taken =
@@ -161,7 +161,7 @@ fn log_waits_while_pages_lag_and_the_bound_is_never_passed() {
             talk.waits() && talk.replies.0.borrow().len() == 3,
             "the others are neither taken nor refused"
         );
-        // Nothing else waits.
+        // Other requests are not delayed.
         let (scl, epochs) = (talk.scl(), epochs(1));
         let (segment, page, read_point) = (SEGMENT, PageId(3), talk.writer.last);
         let page = Request::ReadPage { segment, epochs, page, read_point, required_scl: scl };
@@ -255,7 +255,7 @@ fn log_that_comes_from_two_sides_is_answered_to_both() {
         talk.rounds(5).await;
         assert_eq!(talk.taken(&asked), asked[..4], "the writer waits for just this answer");
         assert!(matches!(peer.0.borrow()[..], [(7, Reply::Appended { .. })]));
-        // The next one comes past the door.
+        // Append the next batch directly, bypassing back-pressure.
         submit(&talk.node, vec![batches[4].clone()]).await.expect("written");
         talk.rounds(5).await;
         assert_eq!(talk.taken(&asked), asked[..5], "it is there, and takes no room");
@@ -269,7 +269,7 @@ fn a_node_opens_with_more_log_than_it_would_take_and_takes_more_once_there_is_ro
         let mut talk = Talk::new().await;
         for n in 0..10 {
             let batch = talk.batch(n, true);
-            // With room for all of it.
+            // Bypass back-pressure, so that all batches are written.
             submit(&talk.node, vec![batch]).await.expect("written");
         }
         let mut again = Talk::on(talk.disk.image(), talk.writer.clone()).await;
@@ -326,7 +326,7 @@ fn log_that_waits_is_refused_while_the_device_is_full_and_taken_once_there_is_sp
         talk.round().await;
         assert!(full(talk.answer(again)) && talk.scl() == scl, "so is whoever tries too soon");
         talk.disk.set_full(false);
-        // Until then space is not looked for again.
+        // The node does not check for space again until this delay has passed.
         talk.clock.pass(log_reclaim::PINNED_RETRY);
         let mut asked = Vec::new();
         for batch in &batches[3..] {

@@ -1,11 +1,10 @@
-//! The page store: one file of 8 KiB slots. A new image always goes to a free slot and the page index is switched to it
-//! afterwards, so a torn write never hurts an image in use and nothing is written twice.
+//! The page store: one file of 8 KiB slots. A new image is always written to a free slot before the page index is pointed at it,
+//! so a torn write never damages an image in use and no double write is needed.
 //!
-//! When much is free, whole runs of free slots are given back to the device, wherever in the file they lie: the file stays as
-//! long as it is, with holes in it.
+//! When many slots are free, whole runs of them are returned to the file system by punching holes. The file keeps its length.
 //!
-//! What must hold: a slot that the last durable checkpoint names, or that a reader may still read, is not free. A slot that
-//! is free has its space on the device: writing to it never finds the device full.
+//! Invariants: a slot is not free while the last durable checkpoint refers to it or a reader may still read it. A free slot has
+//! its disk space allocated, so writing to it never fails for lack of space.
 
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
@@ -23,33 +22,33 @@ use super::free_slots::{FreeSlots, RUN, Run};
 use super::node_pages::NodePages;
 use super::page_buf::PageBuf;
 
-/// Name of the file.
+/// The page store's file name.
 pub(crate) const PAGE_FILE: &str = "pages.sxp";
 /// Slots by which the file grows at least.
 const GROW_MIN: u32 = RUN;
-/// Slots that wait for a checkpoint at most: 512 MiB, and a quarter of a megabyte of memory to list them.
+/// The maximum number of superseded slots that wait for a checkpoint: 512 MiB of pages, and 256 KiB of memory to list them.
 const SUPERSEDED_MAX: usize = 1 << 16;
 /// Slots by which the file grows at most: 64 MiB.
 const GROW_MAX: u32 = 8192;
-/// Bytes of a run.
+/// The size of a run of slots in bytes.
 const RUN_BYTES: u64 = RUN as u64 * PAGE_SIZE as u64;
-/// Free slots that are not worth giving back.
+/// A number of free slots that is too small to be worth returning to the file system.
 const KEEP_MIN: usize = 2 * GROW_MIN as usize;
 
-/// Which slots are there, and which are free.
+/// The allocation state of the page store's slots.
 #[derive(Debug, Default)]
 pub(crate) struct PageStore {
     file: Option<FileId>,
     slots: u32,
     free: FreeSlots,
-    /// Runs whose space is the device's: to be reserved before they are free.
+    /// Runs that were returned to the file system and must be reserved again before use.
     given_back: BTreeSet<Run>,
-    /// Freed since the last checkpoint: it still names them.
+    /// Slots that were superseded since the last checkpoint, which still refers to them.
     superseded: Vec<Slot>,
 }
 
 impl PageStore {
-    /// The store with every slot free: [`PageStore::mark_used`] says which are not.
+    /// Opens the store with every slot free. The caller then marks the used ones with [`PageStore::mark_used`].
     pub(crate) fn open(disk: &dyn Disk) -> Result<PageStore, RecoveryError> {
         let io = |source| RecoveryError::Io { file: PAGE_FILE.into(), source };
         let mut store = PageStore::default();
@@ -61,7 +60,7 @@ impl PageStore {
         Ok(store)
     }
 
-    /// A checkpoint names this slot.
+    /// Marks a slot that the checkpoint refers to as used.
     pub(crate) fn mark_used(&mut self, slot: Slot) -> Result<(), RecoveryError> {
         if self.free.remove(slot) {
             return Ok(());
@@ -78,7 +77,7 @@ impl PageStore {
         self.file
     }
 
-    /// Bytes that the file holds of the device, and those of its free slots.
+    /// Returns the file's allocated bytes, and the bytes in its free slots.
     pub(crate) fn bytes(&self) -> (u64, u64) {
         let of = |slots: usize| slots as u64 * PAGE_SIZE as u64;
         (of(self.held()), of(self.free.count()))
@@ -88,15 +87,16 @@ impl PageStore {
         self.slots as usize - self.given_back.len() * RUN as usize
     }
 
-    /// All slots in use were marked. Whole runs of free ones may have lost their space before the start, so they are reserved before
-    /// they are used.
+    /// Finishes recovery after all used slots are marked. Completely free runs may have been hole-punched before the restart, so
+    /// they must be reserved before use.
     pub(crate) fn finish_recovery(&mut self) {
         while let Some(run) = self.free.take_run() {
             self.given_back.insert(run);
         }
     }
 
-    /// A run to give back, if more is free than will soon be used again. Its slots are not handed out any more.
+    /// Takes a free run to return to the file system, if more is free than will soon be needed. Its slots are no longer
+    /// allocatable.
     pub(super) fn run_to_give_back(&mut self) -> Option<Run> {
         let (free, held) = (self.free.count(), self.held());
         if free <= 2 * KEEP_MIN || free <= held / 2 {
@@ -107,12 +107,12 @@ impl PageStore {
         Some(run)
     }
 
-    /// A run to reserve; to be told of by [`PageStore::reserved`].
+    /// Returns a hole-punched run to reserve again. Call [`PageStore::reserved`] on success.
     pub(super) fn run_to_reserve(&self) -> Option<Run> {
         self.given_back.first().copied()
     }
 
-    /// The run has its space again.
+    /// Frees the slots of a run whose disk space was reserved again.
     pub(super) fn reserved(&mut self, run: Run) {
         if self.given_back.remove(&run) {
             self.release(run.slots());
@@ -128,27 +128,27 @@ impl PageStore {
         self.free.pop()
     }
 
-    /// Nothing is at these slots any more.
+    /// Marks slots as superseded. They become free after the next checkpoint.
     pub(crate) fn supersede(&mut self, slots: impl IntoIterator<Item = Slot>) {
         self.superseded.extend(slots);
     }
 
-    /// What the checkpoint being written no longer names.
+    /// Takes the superseded slots, which the checkpoint being written no longer refers to.
     pub(crate) fn take_superseded(&mut self) -> Vec<Slot> {
         std::mem::take(&mut self.superseded)
     }
 
-    /// These slots may be used again.
+    /// Makes slots available for allocation.
     pub(crate) fn release(&mut self, slots: impl IntoIterator<Item = Slot>) {
         slots.into_iter().for_each(|slot| self.free.insert(slot));
     }
 
-    /// How long the file should become.
+    /// Returns the number of slots that the file should grow to.
     pub(crate) fn grown(&self) -> u32 {
         self.slots.saturating_add((self.slots / 8).clamp(GROW_MIN, GROW_MAX))
     }
 
-    /// The file has `slots` slots now.
+    /// Records that the file now has `slots` slots, and frees the new ones.
     pub(crate) fn set_slots(&mut self, file: FileId, slots: u32) {
         self.file = Some(file);
         self.release((self.slots..slots).map(Slot));
@@ -156,7 +156,7 @@ impl PageStore {
     }
 }
 
-/// Makes the file longer, or makes it at all. `Ok(None)`: the device is full.
+/// Extends or creates the file. Returns `Ok(None)` if the disk is full.
 pub(crate) async fn grow(
     disk: &dyn Disk,
     file: Option<FileId>,
@@ -174,7 +174,7 @@ pub(crate) async fn grow(
     }
 }
 
-/// Takes the space of a run again. False: the device is full.
+/// Reserves the disk space of a run again. Returns false if the disk is full.
 pub(super) async fn reserve(disk: &dyn Disk, file: FileId, run: Run) -> Result<bool, NodeError> {
     match disk.reserve(file, offset_of(run.first()), RUN_BYTES).await {
         Ok(()) => Ok(true),
@@ -183,18 +183,19 @@ pub(super) async fn reserve(disk: &dyn Disk, file: FileId, run: Run) -> Result<b
     }
 }
 
-/// Gives the space of a run back.
+/// Returns the disk space of a run to the file system.
 pub(super) async fn give_back(disk: &dyn Disk, file: FileId, run: Run) -> Result<(), NodeError> {
     let released = disk.release(file, offset_of(run.first()), RUN_BYTES).await;
     released.map_err(NodeError::disk("giving space of the page store back"))
 }
 
-/// Damage that keeps a node from starting.
+/// Builds the recovery error for a corrupt slot.
 pub(crate) fn damaged_slot(slot: Slot, what: String) -> RecoveryError {
     RecoveryError::Damaged { file: PAGE_FILE.into(), offset: offset_of(slot), what }
 }
 
-/// A slot that the file does not have is damage. A device that does not give one back says nothing about what it holds.
+/// Builds the recovery error for a failed slot read. A slot missing from the file is corruption, while other I/O errors imply
+/// nothing about the data.
 pub(super) fn unreadable_slot(slot: Slot, source: std::io::Error) -> RecoveryError {
     match source.kind() {
         ErrorKind::NotFound | ErrorKind::UnexpectedEof => damaged_slot(slot, source.to_string()),
@@ -206,14 +207,14 @@ fn offset_of(slot: Slot) -> u64 {
     u64::from(slot.0) * PAGE_SIZE as u64
 }
 
-/// Writes the copy of a sealed image; durable only behind a flush of the file.
+/// Writes a copy of an image whose checksum is set. It is durable only after the file is flushed.
 pub(super) async fn write(disk: &dyn Disk, file: FileId, slot: Slot, image: &Page) -> Result<(), NodeError> {
     let mut buffer = AlignedBuf::for_overwrite(PAGE_SIZE);
     buffer.copy_from_slice(&image.0[..]);
     write_slot(disk, file, slot, buffer).await
 }
 
-/// Writes what a slot is to hold; durable only behind a flush of the file.
+/// Writes a buffer to a slot. It is durable only after the file is flushed.
 pub(super) async fn write_slot(
     disk: &dyn Disk,
     file: FileId,
@@ -229,7 +230,7 @@ fn no_store() -> std::io::Error {
     std::io::Error::new(ErrorKind::NotFound, "there is no page store")
 }
 
-/// Reads a slot as it is.
+/// Reads a slot without verifying it.
 pub(super) async fn read_slot(
     disk: &dyn Disk,
     file: Option<FileId>,
@@ -238,7 +239,7 @@ pub(super) async fn read_slot(
     read_slots(disk, file, slot, 1).await
 }
 
-/// Reads so many slots in a row, from `first` on, by one transfer.
+/// Reads `count` consecutive slots starting at `first`, in one transfer.
 pub(super) async fn read_slots(
     disk: &dyn Disk,
     file: Option<FileId>,
@@ -257,7 +258,7 @@ impl NodePages {
         verify_image(read_slot(&*self.context.disk, self.file(), base.slot).await, number, base)
     }
 
-    /// The same as a background read, which does not hold up reads for clients.
+    /// Like `read_image`, but as a background read that does not delay client reads.
     pub(crate) async fn read_image_in_background(
         &self,
         number: PageId,
@@ -276,7 +277,7 @@ impl NodePages {
     }
 }
 
-/// The image, if what was read is the one that the page index names.
+/// Returns the image that was read, after verifying it against the page index.
 pub(super) fn verify_image(
     read: std::io::Result<AlignedBuf>,
     number: PageId,
@@ -288,7 +289,7 @@ pub(super) fn verify_image(
     Ok(image)
 }
 
-/// Fails unless this is the image that the page index names: checksum, page id and page LSN are right.
+/// Verifies an image's checksum, page ID and page LSN against the page index.
 pub(super) fn check_image(
     image: &[u8; PAGE_SIZE],
     number: PageId,

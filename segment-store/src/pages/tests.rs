@@ -1,5 +1,5 @@
-//! Pages against a naive model, with the background at work: images, checkpoints, log files used again, restarts,
-//! damage.
+//! Tests pages against a naive model while background work runs: materialization, checkpoints, log recycling, restarts and
+//! corruption.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -25,7 +25,7 @@ use crate::testing::{
     read, read_several, submit,
 };
 
-/// Appends `count` batches to 40 pages; every batch says that everything before it is durable and old.
+/// Appends `count` batches over 40 pages. Each advances the VDL and PGMRPL past all earlier ones.
 pub(super) async fn fill(node: &Rc<Node>, writer: &mut Writer, count: u64) -> Result<(), NodeError> {
     for n in 0..count {
         writer.vdl = writer.last;
@@ -36,7 +36,7 @@ pub(super) async fn fill(node: &Rc<Node>, writer: &mut Writer, count: u64) -> Re
     Ok(())
 }
 
-/// One round of the background, and whatever it puts in line for the log.
+/// Runs one round of background work, and writes the log entries that it queues.
 pub(super) async fn round(node: &Rc<Node>) -> Result<(), NodeError> {
     let write_on = async {
         loop {
@@ -151,7 +151,7 @@ fn the_log_is_used_again_and_nothing_is_lost() {
 #[test]
 fn a_log_that_shrinks_gives_back_what_is_above_its_budget() {
     block_on(async {
-        // The background does nothing meanwhile.
+        // No background work runs while the log is filled.
         let (node, disk, writer) = filled(600).await;
         let (max, grown) = (node.context.options.log_files_max(), log_files(&disk.image()).len());
         assert!(grown > max + 2, "{grown} files");
@@ -198,7 +198,7 @@ fn log_files_of_another_setting_are_filled_to_their_end_and_no_further() {
             let before = node.log.hot.borrow().position().file;
             let changed = NodeOptions { log_file_bytes: other, ..options() };
             let node = open_with(disk.clone(), &Clock::default(), changed).await.expect("starts");
-            // The disk in memory refuses a write behind the end of a file.
+            // The in-memory disk panics on a write past the end of a file.
             fill(&node, &mut writer, 300).await.expect("filled");
             assert!(node.log.hot.borrow().position().file > before + 1);
             check_all(&node, &writer, &[writer.last]).await;
@@ -228,7 +228,7 @@ fn memory_for_pending_records_is_bounded() {
     });
 }
 
-/// So many records on each of these pages, in turns, with everything before them durable and old.
+/// Appends `records` records to each of `pages`, interleaved, advancing the VDL and PGMRPL along the way.
 async fn update(node: &Rc<Node>, writer: &mut Writer, pages: std::ops::Range<u64>, records: usize) {
     let numbers: Vec<u64> = pages.collect();
     for mark in 0..records {
@@ -307,7 +307,7 @@ fn the_foreground_waits_where_the_background_would_never_catch_up() {
                 < Duration::from_secs(1),
             "and not for ever"
         );
-        // What only time mends is not mended by waiting.
+        // Throttling cannot help while old log is pinned, so there is no pause.
         node.log.pinned_until.set(Some(node.context.host.now()));
         assert_eq!(WriteThrottle::default().pause_after(64 << 10, &node.log_writer.pressure), Duration::ZERO);
         node.log.pinned_until.set(None);
@@ -346,7 +346,7 @@ fn the_foreground_slows_down_before_memory_has_no_room() {
             }
         }
         assert!(waits.len() > 3 && waits.is_sorted() && waits[0] < waits[3], "longer and longer: {waits:?}");
-        // Small groups wait as long as a large one of as many bytes, though each too short for a timer.
+        // Many small groups pause as long as one large group of the same total size, although each pause is too short for a timer.
         let (mut small, mut slept) = (WriteThrottle::default(), Duration::ZERO);
         for _ in 0..1 << 8 {
             let pause = small.pause_after(1 << 12, &node.log_writer.pressure);
@@ -367,7 +367,7 @@ fn an_idle_segment_does_not_keep_all_log_behind_it() {
         submit(&node, vec![create(1)]).await.expect("created");
         let mut idle = Writer::new(1);
         fill(&node, &mut idle, 3).await.expect("filled");
-        // From here on nothing says that the idle segment's last batch is durable; another segment keeps writing.
+        // The idle segment's last batch is never declared durable, while another segment keeps writing.
         let busy = SegmentId { volume: VolumeId(8), pg: PgId(0) };
         let mut writer = Writer::of(busy, 1);
         submit(
@@ -402,7 +402,7 @@ fn a_batch_that_cannot_be_moved_is_not_waited_for() {
         let (disk, clock) = (Rc::new(MemoryDisk::default()), Clock::default());
         let node = open_with(disk.clone(), &clock, options()).await.expect("new");
         submit(&node, vec![create(1)]).await.expect("created");
-        // Nothing says that the only batch of this segment is durable: it can only be moved, and it cannot be read.
+        // The segment's only batch is never declared durable, so it must be relocated, but it is unreadable.
         fill(&node, &mut Writer::new(1), 1).await.expect("filled");
         let (at, len) = {
             let store = node.segments.borrow();
@@ -495,7 +495,7 @@ fn a_damaged_image_fails_no_page_that_is_read_beside_it() {
         let pages: Vec<u64> = bases.keys().map(|page| page.0).collect();
         let came =
             async |at| read_several(&node, &pages, at).await.iter().filter(|page| page.is_some()).count();
-        // At this point nothing is to be applied to them.
+        // At this read point the pages have no records to apply.
         let at = writer.pgmrpl;
         let reads = disk.operations();
         assert_eq!(came(at).await, pages.len());
@@ -510,7 +510,7 @@ fn a_damaged_image_fails_no_page_that_is_read_beside_it() {
         assert!(images.iter().enumerate().all(|(n, image)| image.is_some() == (n != 3)));
         disk.put_file(PAGE_FILE, good);
 
-        // A transfer that fails says nothing about any one page: they are read singly.
+        // A failed multi-page read does not identify a bad page, so the pages are read individually.
         disk.fail_nth(1);
         assert_eq!(came(at).await, pages.len());
         assert!(disk.has_failed());
@@ -548,7 +548,7 @@ fn a_lost_or_damaged_checkpoint_is_named() {
         let (node, disk, mut writer) = filled(1).await;
         fill(&node, &mut writer, 400).await.expect("filled");
         round(&node).await.expect("works");
-        // The log behind the list of pending records must reach as far as the checkpoint saw it.
+        // The log after the list of pending records must extend as far as the checkpoint recorded.
         fill(&node, &mut writer, 5).await.expect("filled");
         let oldest = node.log.hot.borrow().first_file();
         node.materializer.checkpointer.write(oldest).await.expect("written");
@@ -660,7 +660,7 @@ fn space_that_is_free_in_plenty_goes_to_the_device_and_comes_back() {
         assert!(bytes < most / 2 && free <= bytes / 2, "{bytes} of {most}, {free} of them free");
         assert_eq!(disk.image()[PAGE_FILE].len() as u64, most, "the file is as long as it was, with holes");
 
-        // All of it is there for images, but not while the device is full.
+        // The returned space can be used for images again, but not while the disk is full.
         disk.set_full(true);
         let mut again = BTreeSet::new();
         while let Some((_, slot)) = node.pages.allocate_slot().await.expect("works") {
@@ -672,7 +672,7 @@ fn space_that_is_free_in_plenty_goes_to_the_device_and_comes_back() {
             let slot = node.pages.allocate_slot().await.expect("works").expect("space").1;
             assert!(!kept.contains(&slot) && again.insert(slot), "{slot:?} is in use");
         }
-        // Whether what is free has its space is not known at a start: it is taken again before it is used.
+        // After a restart it is unknown whether free runs still have disk space, so they are reserved again before use.
         let (node, _) = open(disk.image()).await.expect("opens");
         assert!(held(&node).1 < 1 << 20, "{:?}", held(&node));
     });

@@ -1,9 +1,9 @@
-//! Slows appends down so that page images keep up: the pause grows with the record index and the log on disk as they near their
-//! bounds, and with the backlog of hot pages ([`super::hot`]). Small pauses for every sender replace the long stalls in which
-//! appends are held back at the bound ([`crate::append_backpressure`]).
+//! Throttles appends so that materialization keeps up. The pause grows as the record index and the log approach their limits, and
+//! with the backlog of hot pages ([`super::hot`]). Short pauses for every sender replace the long stalls that occur at the limit
+//! ([`crate::append_backpressure`]).
 //!
-//! The speed of the materializer is not measured: between no pause and the longest one there is a point where as much log comes
-//! in as is turned into images.
+//! The materializer's speed is not measured. The pause settles by itself at the length where log arrives as fast as it is
+//! materialized.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -15,26 +15,26 @@ use crate::node::{NodeOptions, Segments};
 use super::hot::HotPages;
 use super::node_pages::NodePages;
 
-/// Pauses begin when the log on disk is this many times its budget, and are longest at the second value.
+/// The log size, as a multiple of its budget, at which throttling starts and at which it is strongest.
 const LOG: (f64, f64) = (1.5, 3.0);
-/// The same for the share of the record index that is in use.
+/// The fill level of the record index at which throttling starts and at which it is strongest.
 const RECORD_INDEX: (f64, f64) = (0.75, 1.0);
-/// The same for the share of the log cache that was replaced since hot pages were last looked at. Records that leave memory
-/// before they are in an image are read back, which costs ten times as much.
+/// The fraction of the log cache replaced since the last hot page scan at which throttling starts and at which it is strongest.
+/// Records evicted before they are materialized must be read back, which costs ten times as much.
 const HOT_PAGES: (f64, f64) = (0.2, 0.6);
 /// Longest pause for a mebibyte of log.
 const PAUSE_PER_MIB: Duration = Duration::from_millis(60);
-/// Longest pause in front of one group: its senders wait for a reply.
+/// The longest pause before one write group, whose senders are waiting for a reply.
 const PAUSE_MAX: Duration = Duration::from_millis(200);
-/// Shorter pauses are added up: timers are no finer.
+/// Shorter pauses are accumulated, because this is the timer resolution.
 const PAUSE_MIN: Duration = Duration::from_millis(1);
 
-/// Where `now` lies between the start of the range, 0, and its end, 1. Below 0 there is no pressure.
+/// Maps `now` linearly so that `start` is 0 and `end` is 1. A negative result means no pressure.
 fn pressure(now: f64, (start, end): (f64, f64)) -> f64 {
     (now - start) / (end - start)
 }
 
-/// How near the node is to its bounds.
+/// Measures how close the log, the record index and the hot page backlog are to their limits.
 pub(crate) struct WritePressure {
     pub(crate) options: NodeOptions,
     pub(crate) segments: Segments,
@@ -59,13 +59,13 @@ impl WritePressure {
         pressure(self.hot_pages.scan_lag(), HOT_PAGES)
     }
 
-    /// True when appends are being slowed down or held back for want of page images.
+    /// Whether appends are being throttled or delayed because materialization lags.
     pub(super) fn is_urgent(&self) -> bool {
         self.of_log() > 0.0 || self.of_record_index() > 0.0 || self.queue.backpressure.borrow().is_holding()
     }
 
-    /// What the next pause is proportional to. Nothing where a pause cannot help: on a full device no image is written, and old
-    /// log that something pins is freed by time alone.
+    /// Returns the pressure that determines the next pause. It ignores what a pause cannot relieve: a full disk, where no image
+    /// can be written, and pinned old log.
     fn total(&self) -> f64 {
         if self.pages.is_device_full() {
             0.0

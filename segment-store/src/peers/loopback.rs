@@ -1,5 +1,5 @@
-//! The node's connection to itself. What gossip and repair take from peers goes the way of every request: it is admitted, written
-//! to the log, and answered when it is durable.
+//! The node's connection to itself. Data that gossip and repair fetch from peers takes the normal request path: it is admitted,
+//! written to the log, and acknowledged once durable.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -12,10 +12,10 @@ use crate::admission::Admission;
 use crate::core::{Answer, Entry, Ticket};
 use crate::server::ReplySink;
 
-/// No listener gives this number to a connection.
+/// The loopback's connection ID, which the listener never assigns.
 const CONNECTION: u64 = u64::MAX;
 
-/// See the module.
+/// Sends requests to the local node and awaits the replies.
 pub(crate) struct Loopback {
     admission: Rc<Admission>,
     replies: Rc<Pending>,
@@ -28,8 +28,8 @@ struct Pending {
     next: Cell<u64>,
 }
 
-/// A request of which the answer is waited for. Dropped, it is forgotten: an append may be held back for hours, and is sent again
-/// every second.
+/// A request that awaits its reply. Dropping it removes it from the table, which would otherwise grow: an append can be delayed
+/// for hours and is resent every second.
 struct Waiting {
     request: u64,
     reply: oneshot::Receiver<Reply>,
@@ -80,7 +80,7 @@ impl Loopback {
         waiting.answered()
     }
 
-    /// Writes an entry to the log that no request makes.
+    /// Writes a log entry that has no corresponding request, and resolves when it is durable.
     pub(crate) fn write(&self, entry: Entry) -> impl Future<Output = Result<Reply, SegmentError>> + use<> {
         let (waiting, answer) = (Waiting::begin(&self.replies), Answer::State(entry.segment()));
         self.admission.queue.push(Some(entry), Some((waiting.ticket(), answer)));

@@ -1,7 +1,7 @@
-//! The other copies of a segment, behind a seam: who they are, and asking them.
+//! The abstraction of a segment's peers: group membership, and requests to the other nodes.
 //!
-//! What must hold: a call ends, with an answer or an error, within a bounded time. An answer may be to a question of long
-//! ago; its epochs are checked like those of any message.
+//! Invariant: every call returns a reply or an error within a bounded time. A reply may be stale, so its epochs are checked like
+//! those of any other message.
 
 mod loopback;
 mod tcp;
@@ -14,70 +14,71 @@ use crate::disk::LocalFuture;
 pub(crate) use loopback::Loopback;
 pub use tcp::TcpPeers;
 
-/// Who holds copies of a protection group, as the metadata service last told.
+/// The members of a protection group, as last reported by the metadata service.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Membership {
     /// The epoch of this member set.
     pub epoch: MembershipEpoch,
     /// Every member, in the group's order.
     pub members: Vec<NodeId>,
-    /// Those of them that keep pages.
+    /// The members that hold full segments.
     pub full: Vec<NodeId>,
 }
 
-/// Why a peer gave no useful answer. Nothing was changed here; another peer may do.
+/// Why a request to a peer failed. Nothing was changed locally, and another peer may succeed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PeerError {
-    /// No connection, or it broke.
+    /// The connection could not be established or was lost.
     #[error("{node} cannot be reached: {why}")]
     Unreachable {
-        /// Which.
+        /// The peer.
         node: NodeId,
-        /// The reason.
+        /// The cause of the connection failure.
         why: String,
     },
-    /// No answer in time.
+    /// The peer did not reply in time.
     #[error("{node} does not answer in time")]
     TimedOut {
-        /// Which.
+        /// The peer.
         node: NodeId,
     },
-    /// It answered that it does not do that.
+    /// The peer rejected the request.
     #[error("{node} refuses: {error}")]
     Refused {
-        /// Which.
+        /// The peer.
         node: NodeId,
-        /// Its error.
+        /// The error that the peer returned.
         error: SegmentError,
     },
-    /// What it sent is no answer to the question, or breaks a rule.
+    /// The reply does not match the request or violates the protocol.
     #[error("{node} sent something wrong: {what}")]
     Wrong {
-        /// Which.
+        /// The peer.
         node: NodeId,
-        /// What is wrong.
+        /// What is wrong with the reply.
         what: String,
     },
 }
 
-/// The seam.
+/// Access to group membership and to other storage nodes, either real or simulated.
 pub trait Peers {
-    /// The members of the segment's group; `None` when the metadata service has not told.
+    /// Returns the members of the segment's group, or `None` if the metadata service has not reported them.
     fn members(&self, segment: SegmentId) -> Option<Membership>;
 
-    /// Which of these volumes were dropped, as the metadata service says when it is asked; none when it does not answer.
+    /// Queries the metadata service for which of `volumes` were dropped. Returns none if the service is unreachable.
     fn dropped(&self, volumes: Vec<VolumeId>) -> LocalFuture<'_, Vec<VolumeId>>;
 
-    /// The groups that `node` has left without having said that its copy is gone, with their membership epochs.
+    /// Returns the groups that `node` has left without yet reporting its copy as dropped, with their membership epochs.
     fn left(&self, node: NodeId) -> Vec<(SegmentId, MembershipEpoch)>;
 
-    /// Tells the metadata service that `node`, no member under that membership epoch, has no copy. It may not hear it.
+    /// Reports to the metadata service that `node`, which is not a member at `epoch`, no longer has a copy. Delivery is
+    /// best-effort.
     fn copy_is_gone(&self, node: NodeId, segment: SegmentId, epoch: MembershipEpoch) -> LocalFuture<'_, ()>;
 
-    /// A peer knows a newer member set: ask the metadata service soon.
+    /// Schedules a prompt refresh of the membership, for example after a peer reported a newer one.
     fn refresh(&self);
 
-    /// Asks a node. A [`Reply::Error`] comes as [`PeerError::Refused`].
+    /// Sends a request to a node. A [`Reply::Error`] is returned as [`PeerError::Refused`].
     fn call(&self, node: NodeId, request: Request) -> LocalFuture<'_, Result<Reply, PeerError>>;
 }

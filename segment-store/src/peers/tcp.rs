@@ -1,6 +1,5 @@
-//! Peers over TCP: one connection a node, made when it is first needed and again when it broke. Requests share it, told
-//! apart by their ids. Who the peers are is asked of the metadata service every few seconds, and at once when a peer knows
-//! more.
+//! Peer access over TCP. Each peer has one connection, opened on demand and reopened after a failure, and requests are multiplexed
+//! on it by ID. Membership is fetched from the metadata service every few seconds, and promptly when a peer reports a newer one.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,28 +20,28 @@ use tokio::task::{AbortHandle, spawn_local};
 use super::{Membership, PeerError, Peers};
 use crate::disk::LocalFuture;
 
-/// A peer that has not answered after so long is not waited for: another one is asked.
+/// The timeout for a request to a peer, after which another peer is tried.
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
-/// Between two looks at the members.
+/// The interval between membership refreshes.
 const REFRESH: Duration = Duration::from_secs(5);
-/// However often peers say that the member set is stale.
+/// The minimum interval between membership refreshes, however often peers report that it is stale.
 const REFRESH_MIN: Duration = Duration::from_millis(250);
 
-/// A node that has sent no heartbeat for so long is taken to be down.
+/// A node without a heartbeat for this many milliseconds is considered down.
 const SILENT_MS: u64 = 3000;
 
-/// What the metadata service last told.
+/// The cluster state last reported by the metadata service.
 #[derive(Debug, Default)]
 struct View {
     groups: BTreeMap<SegmentId, Membership>,
-    /// Nodes that have left, by group.
+    /// The former members of each group.
     left: BTreeMap<SegmentId, Vec<NodeId>>,
     addrs: BTreeMap<NodeId, SocketAddr>,
-    /// Nodes that the metadata leader has not heard for [`SILENT_MS`].
+    /// Nodes from which the metadata leader has had no heartbeat for [`SILENT_MS`].
     silent: BTreeSet<NodeId>,
 }
 
-/// See the module.
+/// The production implementation of `Peers`, over TCP and the metadata service.
 pub struct TcpPeers {
     cluster: ClusterId,
     meta: MetaClient,
@@ -51,7 +50,7 @@ pub struct TcpPeers {
     stale: Notify,
 }
 
-/// One connection.
+/// A connection to one peer.
 struct Link {
     addr: SocketAddr,
     write: WriteHalf,
@@ -73,7 +72,8 @@ impl Drop for Link {
 }
 
 impl TcpPeers {
-    /// Peers of a node of `cluster`. To be called on the node's thread; asks the metadata service until dropped.
+    /// Starts tracking the peers of a node in `cluster`, polling the metadata service until dropped. Must be called on the node's
+    /// thread.
     #[must_use]
     pub fn start(cluster: ClusterId, meta: MetaClient) -> Rc<TcpPeers> {
         let peers = Rc::new(TcpPeers {
@@ -96,7 +96,7 @@ impl TcpPeers {
     }
 
     async fn look(&self) {
-        // Not reachable: the members of a moment ago are still members, or will say that they are not.
+        // If the service is unreachable, keep the last view. A node that is no longer a member will reject requests.
         let Ok(view) = self.meta.cluster().await else { return };
         if view.cluster != self.cluster {
             return tracing::warn!(theirs = %view.cluster, "the metadata service is another cluster's; it is not listened to");
@@ -118,7 +118,7 @@ impl TcpPeers {
         self.view.replace(View { groups, left, addrs, silent: silent.map(|node| node.id).collect() });
     }
 
-    /// Whether a node is down, or no full member of the segment's group any more, as the metadata service last told.
+    /// Whether the last cluster view shows `node` as down, or as no longer a full member of the segment's group.
     pub(crate) fn is_gone(&self, segment: SegmentId, node: NodeId) -> bool {
         let view = self.view.borrow();
         view.silent.contains(&node)
@@ -188,7 +188,7 @@ async fn read_replies(mut reader: FrameReader<ReadHalf>, calls: Rc<Calls>) {
         }
     }
     calls.broken.set(true);
-    // Every call that waits ends with an error.
+    // Dropping the senders fails all pending calls.
     calls.waiting.borrow_mut().clear();
 }
 
@@ -228,7 +228,7 @@ impl Peers for TcpPeers {
                 Ok(Ok(Reply::Error(error))) => Err(PeerError::Refused { node, error }),
                 Ok(answer) => answer,
                 Err(_) => {
-                    // A late answer may still come on that connection: the next call makes another.
+                    // A late reply could still arrive on this connection, so make the next call reconnect.
                     self.links.borrow_mut().remove(&node);
                     Err(PeerError::TimedOut { node })
                 }

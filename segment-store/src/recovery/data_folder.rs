@@ -1,4 +1,5 @@
-//! Opens a node's data folder: checkpoint, log behind it, page maps, and which files and slots are free.
+//! Opens a node's data folder: loads the checkpoint, replays the log after it, loads the page maps, and determines which files and
+//! slots are free.
 
 use std::collections::btree_map::Entry;
 
@@ -14,7 +15,7 @@ use crate::pages::checkpoint::{self, CHECKPOINT_FILE, CheckpointHead};
 use crate::pages::checkpointer::SavedList;
 use crate::pages::store::{PageStore, damaged_slot};
 
-/// What the folder holds.
+/// The state recovered from a data folder.
 pub(crate) struct DataFolder {
     pub(crate) segments: Store,
     pub(crate) log: HotLog,
@@ -22,7 +23,7 @@ pub(crate) struct DataFolder {
     pub(crate) empty_files: Vec<(u32, FileId)>,
     pub(crate) pages: PageStore,
     pub(crate) list: Option<SavedList>,
-    /// Groups and entries of the log that were read.
+    /// The number of write groups, and (`entries`) of log entries, that were replayed.
     pub(crate) groups: u64,
     pub(crate) entries: u64,
 }
@@ -40,7 +41,7 @@ impl DataFolder {
         let start = saved.as_ref().map_or(LogStart::BEGINNING, |head| head.start);
         let mut recovered = recover(disk, identity, start, &mut segments).await?;
         drop_unfinished(disk, &mut recovered, options.log_file_bytes).await?;
-        // What they named was never marked as used.
+        // The slots of dropped segments were never marked as used, so there is nothing to free.
         segments.take_dropped();
         blocks::load_page_maps(disk, &mut pages, &mut segments, options.map_blocks_max).await?;
         let mut list = None;
@@ -70,7 +71,7 @@ impl DataFolder {
     }
 }
 
-/// Reads the checkpoint, if there is one, and the list that it names; not the blocks of the page maps.
+/// Loads the checkpoint, if there is one, and its list of pending records. It does not load the page map blocks.
 async fn load_checkpoint(
     disk: &dyn Disk,
     page_file: Option<FileId>,
@@ -91,8 +92,8 @@ async fn load_checkpoint(
     Ok(Some(head))
 }
 
-/// Opens the log files below the first one kept, to be used again. One of another length, made under another setting, is
-/// deleted: log written to it would end too early, or make it longer.
+/// Opens the freed log files below `first` for recycling. A file whose size differs from the current setting is deleted, because
+/// log written to it would end early or extend it.
 async fn open_empty_files(
     disk: &dyn Disk,
     first: u32,
@@ -113,7 +114,7 @@ async fn open_empty_files(
     Ok(empty)
 }
 
-/// The log, ready to go on where it ended. Makes the file for that when it is missing.
+/// Prepares the log for appending at its recovered end, creating the active file if it is missing.
 async fn continue_log(
     disk: &dyn Disk,
     identity: LogIdentity,

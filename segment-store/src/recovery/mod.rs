@@ -1,12 +1,12 @@
-//! Starting from the disk: the log is read, from where the checkpoint says, to the first group that is not valid in
-//! sequence, and every entry is applied exactly as it was when it became durable.
+//! Crash recovery. The log is replayed from the position in the checkpoint up to the first invalid or out-of-sequence group, and
+//! every entry is applied exactly as it was when it became durable.
 //!
-//! With a checkpoint only the log behind its list of pending records is read; damage in front of that place is found when that
-//! log is used, and by scrub.
+//! With a checkpoint, only the log after its list of pending records is read. Corruption in earlier log is found when that log is
+//! used, or by scrubbing.
 //!
-//! A torn tail is normal: the group was never acknowledged, it is reported and written over. A bad group with valid
-//! later ones behind it is damage: acknowledged log is missing, and the node refuses to start rather than serve a
-//! segment with a silent hole; the other copies have what is missing.
+//! A torn tail is normal: that group was never acknowledged, so it is reported and overwritten. An invalid group followed by valid
+//! ones is corruption, and means that acknowledged log is missing. The node then refuses to start rather than serve a segment with
+//! an undetected hole. The other copies have the missing log.
 
 mod data_folder;
 mod scan;
@@ -30,9 +30,8 @@ pub enum RecoveryError {
     /// The file cannot be read.
     #[error("cannot read {file}: {source}")]
     Io {
-        /// Which file.
+        /// The file's name.
         file: String,
-        /// The reason.
         source: std::io::Error,
     },
     /// Acknowledged data is missing or damaged.
@@ -42,32 +41,32 @@ pub enum RecoveryError {
          bring the file back from where it went"
     )]
     Damaged {
-        /// Which file.
+        /// The file's name.
         file: String,
-        /// Where.
+        /// The byte offset of the damage in the file.
         offset: u64,
-        /// What is wrong.
+        /// A description of the damage.
         what: String,
     },
-    /// Another version of the program wrote it.
+    /// The file has a format version that this program does not support.
     #[error(
         "{file} has format version {found}, and this program reads version {known}; nothing was changed. Start the \
          program that wrote it, or give this node an empty folder: the other copies have its data"
     )]
     Version {
-        /// Which file.
+        /// The file's name.
         file: String,
-        /// As found.
+        /// The format version in the file.
         found: u64,
-        /// As this program writes it.
+        /// The newest format version that this program supports.
         known: u32,
     },
     /// The folder holds another node's or cluster's log.
     #[error("{file} belongs to {what}; nothing was changed")]
     Foreign {
-        /// Which file.
+        /// The file's name.
         file: String,
-        /// Whose it is.
+        /// The node and cluster that the file belongs to.
         what: String,
     },
 }
@@ -79,14 +78,15 @@ pub struct LogStart {
     pub file: u32,
     /// The log must reach at least this sequence: the checkpoint saw it durable.
     pub reached: u64,
-    /// Control entries below this address are in the checkpoint; what they did may have been undone by later ones.
+    /// Control entries below this address are already reflected in the checkpoint. They are not replayed, because later entries
+    /// may have undone them.
     pub applied: LogAddress,
-    /// The log is read from here on; what lies in front is known from the checkpoint.
+    /// The position at which replay starts. The checkpoint describes the log before it.
     pub scan: LogPosition,
 }
 
 impl LogStart {
-    /// A log that was never cut.
+    /// The start of a log that has no checkpoint.
     pub const BEGINNING: LogStart = LogStart {
         file: 1,
         reached: 0,
@@ -95,12 +95,12 @@ impl LogStart {
     };
 }
 
-/// What recovery found.
+/// The result of log recovery.
 #[derive(Debug)]
 pub struct Recovered {
-    /// Where the log goes on.
+    /// The position of the next write.
     pub next: LogPosition,
-    /// Open log files from the first kept one on, empty ones behind the last used one included.
+    /// The open log files, from the oldest retained one on, including empty preallocated files.
     pub files: BTreeMap<u32, FileId>,
     /// Sequence of the first group of each file that holds log.
     pub first_sequences: BTreeMap<u32, u64>,
@@ -108,7 +108,7 @@ pub struct Recovered {
     pub groups: u64,
     /// Entries applied.
     pub entries: u64,
-    /// A group that was begun but never acknowledged was dropped here.
+    /// The address of a torn, unacknowledged group that was discarded, if any.
     pub torn: Option<LogAddress>,
 }
 
@@ -130,8 +130,8 @@ async fn read_file(disk: &dyn Disk, name: &str) -> Result<(FileId, Bytes), Recov
     Ok((file, Bytes::from_owner(buffer)))
 }
 
-/// The last file has no length yet when the process ended while it was being made. It never held log, for log goes only
-/// into files that are ready: it is deleted.
+/// Deletes the last log file if its length is zero, as happens when the process dies while creating it. It never held log, because
+/// log is written only to fully created files.
 async fn drop_lengthless(disk: &dyn Disk, numbers: &mut Vec<u32>) -> Result<(), RecoveryError> {
     let Some(last) = numbers.last() else {
         return Ok(());
@@ -148,8 +148,8 @@ async fn drop_lengthless(disk: &dyn Disk, numbers: &mut Vec<u32>) -> Result<(), 
     Ok(())
 }
 
-/// The last file may be too short when the process ended while it was being made, or have been made under another setting.
-/// Writes must not extend a log file, so one that holds no log is deleted; its number is given to the next new file.
+/// Deletes the last log file if it holds no log and has the wrong size, because it was created partially or under another setting.
+/// Writes must never extend a log file. The next new file reuses its number.
 pub(crate) async fn drop_unfinished(
     disk: &dyn Disk,
     recovered: &mut Recovered,
@@ -164,7 +164,7 @@ pub(crate) async fn drop_unfinished(
     let io = |source| RecoveryError::Io { file: name.clone(), source };
     let len = disk.len(file).map_err(io)?;
     if !holds_log && len != file_bytes {
-        tracing::info!(file = %name, len, "a log file without log has another length than it is to have; it is made anew");
+        tracing::info!(file = %name, len, "recreating an empty log file that has the wrong size");
         disk.close(file);
         disk.delete(&name).await.map_err(io)?;
         recovered.files.remove(&number);
@@ -172,7 +172,7 @@ pub(crate) async fn drop_unfinished(
     Ok(())
 }
 
-/// Opens the log files in front of the one that is read first: what is in them is known, and checked when it is used.
+/// Opens the retained log files before the replay position. The checkpoint describes their contents, which are verified on use.
 fn open_known(
     disk: &dyn Disk,
     start: LogStart,
@@ -211,8 +211,8 @@ pub async fn recover(
         files.insert(number, file);
     }
     let end = scan.finish()?;
-    // What was read may never have been flushed (the process was killed, the machine was not): from here on it counts
-    // as durable, so it must be.
+    // If only the process was killed, the replayed log may never have been flushed. It is treated as durable from now on, so flush
+    // it.
     for (number, file) in files.range(start.scan.file..) {
         let io = |source| RecoveryError::Io { file: log::file_name(*number), source };
         disk.sync(*file).await.map_err(io)?;
@@ -227,8 +227,8 @@ pub async fn recover(
     })
 }
 
-/// Applies what the log holds at `at`, as it was applied when it became durable. Control entries below `applied` are in
-/// the checkpoint.
+/// Replays the log entry at `at` exactly as it was applied when it became durable. Control entries below `applied` are skipped,
+/// because the checkpoint includes them.
 pub fn apply_entry(
     store: &mut Store,
     entry: &Entry,
@@ -240,8 +240,7 @@ pub fn apply_entry(
         return Ok(());
     }
     match store.on_durable(entry, at, &mut |_, _, _| {}) {
-        // Refused then, refused now: the entry has no effect. A segment that neither the checkpoint nor the log in front of
-        // the entry knows had been dropped.
+        // An entry that was rejected originally is rejected again and has no effect. An unknown segment is one that was dropped.
         Ok(()) | Err(SegmentError::BadRequest { .. } | SegmentError::UnknownSegment { .. }) => Ok(()),
         Err(error) => Err(RecoveryError::Damaged {
             file: log::file_name(at.file()),
@@ -251,7 +250,7 @@ pub fn apply_entry(
     }
 }
 
-/// Reads a checkpoint's bytes into an empty store; where the log is to be read from.
+/// Decodes a checkpoint into an empty store, and returns where log replay starts.
 pub fn read_checkpoint(
     bytes: &[u8],
     identity: LogIdentity,
@@ -260,7 +259,7 @@ pub fn read_checkpoint(
     checkpoint::decode(bytes, identity, store).map(|head| head.start)
 }
 
-/// The bytes of a checkpoint of `store`, for recovery to go on from `start`.
+/// Encodes a checkpoint of `store` from which recovery replays the log at `start`.
 #[must_use]
 pub fn write_checkpoint(identity: LogIdentity, start: LogStart, store: &Store) -> Vec<u8> {
     checkpoint::encode(&CheckpointHead::without_list(identity, start), store)

@@ -1,5 +1,5 @@
-//! Reading log files in order, without I/O: which groups count, where the log ends, and whether that end is a torn
-//! tail or damage. Total: arbitrary bytes give entries or a typed error, never a panic.
+//! Parses log files in order, without I/O: finds the valid groups and the end of the log, and decides whether that end is a torn
+//! tail or corruption. Arbitrary input yields entries or an error, never a panic.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +15,10 @@ use super::{LogStart, RecoveryError};
 /// Called with every entry and the address of its bytes.
 type Apply<'a> = dyn FnMut(&Entry, LogAddress) -> Result<(), RecoveryError> + 'a;
 
-/// Where the log ended.
+/// The result of scanning the log to its end.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScanEnd {
-    /// Where it goes on.
+    /// The position of the next write.
     pub next: LogPosition,
     /// Sequence of the first group of each file that holds log.
     pub first_sequences: BTreeMap<u32, u64>,
@@ -26,11 +26,11 @@ pub struct ScanEnd {
     pub groups: u64,
     /// Entries applied.
     pub entries: u64,
-    /// A group was begun here and never completed.
+    /// The address of a partly written group at the end of the log, if any.
     pub torn: Option<LogAddress>,
 }
 
-/// See the module. Files are given in order of their numbers, every file there is.
+/// A scan of the log during recovery. It must be given every log file, in order of number.
 #[derive(Debug)]
 pub struct LogScan {
     identity: LogIdentity,
@@ -38,14 +38,13 @@ pub struct LogScan {
     end: ScanEnd,
     /// The number that the next file must have.
     expected_file: u32,
-    /// Set once a file came that holds no log: no later one may hold any.
+    /// Set once a file without log was seen. No later file may hold log.
     over: bool,
-    /// What stopped the last file that held log, for the message if it turns out to be damage.
+    /// Why the scan of the last non-empty file stopped, for the error message if that turns out to be corruption.
     stopped: Option<String>,
 }
 
 impl LogScan {
-    /// Starts at `start`.
     #[must_use]
     pub fn new(identity: LogIdentity, start: LogStart) -> LogScan {
         let end =
@@ -58,7 +57,7 @@ impl LogScan {
         RecoveryError::Damaged { file: file_name(file), offset, what }
     }
 
-    /// Reads one file.
+    /// Scans one log file and calls `apply` for each entry.
     pub fn file(&mut self, number: u32, bytes: &Bytes, apply: &mut Apply<'_>) -> Result<(), RecoveryError> {
         if number != self.expected_file {
             let what =
@@ -67,7 +66,7 @@ impl LogScan {
         }
         self.expected_file = number + 1;
         if number == self.start.scan.file && self.start.scan.offset > 0 {
-            // In the middle of a file, whose header was read when the checkpoint's list was begun.
+            // Replay starts in the middle of this file, whose header was already valid when the checkpoint's list was started.
             return self.groups(number, bytes, apply);
         }
         match FileHeader::decode(bytes) {
@@ -76,9 +75,9 @@ impl LogScan {
                 let what = format!("log format version {found} is not known to this program");
                 return Err(RecoveryError::Foreign { file: file_name(number), what });
             }
-            // The header is lost, torn off the first write or damaged later, but what it announces is there.
+            // The header is torn or corrupt, but the file's first group continues the log.
             _ if self.goes_on_in(number, bytes) => {}
-            // Empty, or used before under another number and not begun again.
+            // The file is empty, or was recycled and has not been written under its new number.
             _ => {
                 self.over = true;
                 return self.refuse_later_groups(number, bytes, 0);
@@ -143,7 +142,7 @@ impl LogScan {
         }
     }
 
-    /// One group; the bytes that it takes.
+    /// Validates and applies one group, and returns its size in the file.
     fn group(
         &mut self,
         number: u32,
@@ -163,7 +162,7 @@ impl LogScan {
         let mut entries = Vec::with_capacity(header.entries.min(1024) as usize);
         let mut at = GROUP_HEADER;
         while at < group.len() {
-            // The group's checksum is right, so this was written so: a bug, or made on purpose.
+            // The group's checksum is valid, so a decoding error means that it was written this way, by a bug or deliberately.
             let (entry, end) =
                 Entry::decode(&group, at).map_err(|e| Stop::Fatal(self.damaged(e.to_string())))?;
             entries.push((entry, LogAddress::new(number, (offset + at + Entry::HEADER) as u32)));
@@ -183,7 +182,8 @@ impl LogScan {
         Ok(header.space().min(rest.len()))
     }
 
-    /// Behind the end of the log there may be remains of older use, but no group that comes later in the sequence.
+    /// Fails if a group with a later sequence number follows the end of the log. Leftovers from the file's earlier use are
+    /// allowed.
     fn refuse_later_groups(&self, number: u32, bytes: &Bytes, from: usize) -> Result<(), RecoveryError> {
         for at in (from..bytes.len()).step_by(ALIGN) {
             let Ok(later) = GroupHeader::decode(&bytes[at..]) else {
@@ -204,7 +204,7 @@ impl LogScan {
         Ok(())
     }
 
-    /// All files have been read.
+    /// Ends the scan after the last file, and checks that the log extends as far as the checkpoint recorded.
     pub fn finish(self) -> Result<ScanEnd, RecoveryError> {
         let reached = self.end.next.sequence - 1;
         if reached < self.start.reached {

@@ -1,4 +1,4 @@
-//! Recovery of recorded disks: every prefix and torn variant of what was written, damage, and plain garbage.
+//! Recovery tests on recorded disks: every prefix and torn variant of the writes, corruption, and random garbage.
 
 use std::rc::Rc;
 
@@ -16,7 +16,7 @@ use crate::testing::{
     IDENTITY, SEGMENT, Writer, append, block_on, create, encrypted, epochs, open, open_on, read, submit,
 };
 
-/// A run of a node: the disk before anything was written, every write, and the SCL acknowledged behind each.
+/// A recording of a node's run: the initial disk, every write, and the SCL acknowledged after each.
 struct Trace {
     blank: Image,
     writes: Vec<Write>,
@@ -78,7 +78,7 @@ fn every_prefix_and_torn_variant_recovers_what_was_acknowledged() {
             for part in [0, 512, 4096, len - 512].into_iter().filter(|part| *part < len) {
                 let (node, _) = open(trace.image(whole, part)).await.expect("a torn tail is normal");
                 let acknowledged = whole.checked_sub(1).map_or(Lsn::ZERO, |n| trace.scl[n]);
-                // What was in flight may be whole: then it is there too.
+                // The write in flight may have completed, in which case it is recovered too.
                 let possible = [acknowledged, trace.scl[whole]];
                 assert!(
                     possible.contains(&scl(&node)),
@@ -154,7 +154,7 @@ fn a_bad_group_before_good_ones_stops_the_node_and_is_named() {
         for bad in 0..count - 1 {
             let write = &trace.writes[bad];
             let mut image = trace.image(count, 0);
-            // Somewhere in the group, not in the file header that the first write of a file begins with.
+            // Corrupt the group itself, not the file header that precedes a file's first group.
             let at = write.offset.max(4096) as usize + 45;
             image.get_mut(&write.name).expect("there")[at] ^= 0x40;
             let error = open(image).await.map(|_| ()).expect_err("damage");
@@ -185,7 +185,7 @@ fn a_missing_or_foreign_file_stops_the_node() {
         let mut image = full.clone();
         image.insert(file_name(2), vec![0; full[&file_name(2)].len()]);
         let survivors = open(image).await.map(|(node, _)| scl(&node));
-        // The tail of the log vanished without a trace: nothing on this disk can tell.
+        // If the tail of the log vanishes without a trace, recovery cannot detect that from this disk alone.
         assert!(survivors.is_ok_and(|scl| scl < trace.scl[trace.writes.len() - 1]));
         let disk: Rc<dyn Disk> = Rc::new(MemoryDisk::from_image(full));
         let other = LogIdentity { cluster: sextant_redo::ClusterId(1), ..IDENTITY };
@@ -194,8 +194,7 @@ fn a_missing_or_foreign_file_stops_the_node() {
     });
 }
 
-/// A freed file is overwritten from its start: what it held before lies behind the end of the log, whole groups of this very
-/// node with good checksums.
+/// A recycled file is overwritten from its start, so valid old groups of the same node remain after the end of the log.
 #[test]
 fn remains_of_an_earlier_use_of_a_file_are_not_log() {
     block_on(async {
@@ -218,7 +217,7 @@ fn remains_of_an_earlier_use_of_a_file_are_not_log() {
                 submit(&node, vec![append(1, writer.batch(&list))]).await.expect("written");
                 let there = node.log.hot.borrow().position().file == spare;
                 if there {
-                    // Every group of the new use stands in front of remains of the old one.
+                    // Each new group is followed by leftovers from the file's earlier use.
                     (node, disk) = open(disk.image()).await.expect("restarts");
                     assert_eq!(scl(&node), writer.last);
                     assert_eq!(read(&node, n % 7, Lsn::MAX).await, writer.page(n % 7, Lsn::MAX));
@@ -290,7 +289,7 @@ proptest! {
         bytes in proptest::collection::vec(any::<u8>(), 0..600),
         places in proptest::collection::vec((0usize..12, any::<u8>(), any::<bool>()), 0..8),
     ) {
-        // A real log with random bytes strewn over it, and a file of random bytes behind.
+        // A real log with random bytes overwritten, followed by a file of random bytes.
         block_on(async {
             let trace = record(3, 2).await;
             let mut image = trace.image(trace.writes.len(), 0);
@@ -301,7 +300,7 @@ proptest! {
                     file[at + offset] ^= byte;
                 }
                 if *fix {
-                    // A checksum made right, so that what is behind it is looked at.
+                    // Fix up the checksum, so that the corrupt entries get decoded.
                     let block = at / 4096 * 4096;
                     let len = u32::from_le_bytes([file[block + 4], file[block + 5], file[block + 6], file[block + 7]]) as usize;
                     if len < 8000 {
@@ -319,7 +318,7 @@ proptest! {
     }
 }
 
-/// A process that ends while it makes its spare file leaves a file that is too short; found by the simulator.
+/// A process that dies while creating its spare log file leaves a file that is too short.
 #[test]
 fn a_log_file_that_was_being_made_does_not_keep_a_node_from_starting() {
     block_on(async {
@@ -332,7 +331,7 @@ fn a_log_file_that_was_being_made_does_not_keep_a_node_from_starting() {
             assert_eq!(scl(&node), trace.writer.last);
             assert!(!disk.image().contains_key(&file_name(spare)), "its number is free again");
         }
-        // In front of the last file it is damage, and no crash leaves part of a block.
+        // A short file that is not the last is corruption, and so is a partial block, which no crash can leave.
         for (len, next) in [(0, 4096), (100, 0)] {
             let mut image = image.clone();
             image.insert(file_name(spare), vec![0; len]);

@@ -1,5 +1,5 @@
-//! One connection: Hello first, then requests, as many in flight as the peer likes. Bytes that are no frame, or frames
-//! that are no request, end it: there is no way to know what the peer meant.
+//! Serves one connection: a Hello, followed by any number of pipelined requests. An invalid frame or request closes the
+//! connection, because the peer's intent cannot be known.
 
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -18,16 +18,16 @@ use crate::node::Node;
 
 use super::{Outbox, ReplySink};
 
-/// Bytes taken from one connection before other tasks of the thread have their turn.
+/// The number of bytes to process from one connection before yielding to other tasks.
 const TURN_BYTES: usize = 64 * 1024;
-/// A connection that has not said what it wants after so long is closed; a handshake counts.
+/// The time allowed for the handshake and the Hello, after which the connection is closed.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Why a connection ends before the peer closes it.
+/// Why serving a connection ended early.
 enum Ended {
-    /// The peer closed it, or the network did.
+    /// The peer disconnected or the network failed.
     Gone,
-    /// The peer does not keep to the protocol.
+    /// The peer violated the protocol.
     Refused(String),
 }
 
@@ -46,7 +46,7 @@ impl From<NetError> for Ended {
 
 /// Serves the connection until it ends.
 pub(super) async fn run(node: Rc<Node>, id: u64, stream: TcpStream, peer: SocketAddr) {
-    // Without it an answer may wait for the peer's delayed acknowledgement; an error shows at the first write.
+    // Without `TCP_NODELAY`, a reply may wait for the peer's delayed ACK. A socket error here shows up at the first write.
     let _ = stream.set_nodelay(true);
     METRICS.connections.inc();
     let hello_until = Instant::now() + HELLO_TIMEOUT;
@@ -90,7 +90,7 @@ async fn hello(
     let first = tokio::time::timeout_at(until, reader.next()).await;
     let frame = match first {
         Ok(frame) => frame?.ok_or(Ended::Gone)?,
-        Err(_) => return Err(Ended::Refused("it said nothing".into())),
+        Err(_) => return Err(Ended::Refused("it sent no Hello in time".into())),
     };
     let ticket = Ticket { connection: id, request: frame.request };
     let (ours, cluster) = (node.identity.node, node.identity.cluster);
@@ -125,7 +125,7 @@ async fn requests(
     while let Some(frame) = reader.next().await? {
         taken += frame.payload.len();
         handle(node, id, frame)?;
-        // What came by the same read is taken before anything is sent or written: one group, one write.
+        // Handle all frames from the same socket read before flushing, so that they share one log group and one write.
         while let Some(frame) = reader.buffered()? {
             taken += frame.payload.len();
             handle(node, id, frame)?;

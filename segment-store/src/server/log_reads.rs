@@ -1,4 +1,4 @@
-//! Answers reads of the log: the links of the chain for an opening, whole batches for a copy that lacks them.
+//! Serves log reads: chain links for an engine that opens the volume, and whole batches for a segment that is catching up.
 
 use std::rc::Rc;
 
@@ -13,7 +13,7 @@ use crate::log::NodeLog;
 use super::ReadServer;
 
 impl ReadServer {
-    /// Serves part of the log from a task of its own: it may have to be read from the disk.
+    /// Serves a log read in a separate task, because it may need disk I/O.
     pub(crate) fn serve_log(self: &Rc<Self>, ticket: Ticket, plan: LogPlan) {
         let pin = self.pages.pins.pin();
         let task = self.clone();
@@ -33,7 +33,7 @@ impl ReadServer {
     }
 }
 
-/// The batches of a plan, each with its bytes as far as a few large transfers bring them.
+/// Reads a plan's batches with a few large transfers. A batch whose transfer failed has no bytes.
 async fn read_ahead<'a>(
     log: &NodeLog,
     plan: &'a LogPlan,
@@ -41,7 +41,8 @@ async fn read_ahead<'a>(
     plan.batches.iter().zip(log.read_batches(&plan.batches, async |run| log.read_run(run).await).await)
 }
 
-/// Checks a batch and cuts off what is void, or above `up_to`. One that did not come whole is read by itself, which names the damage.
+/// Verifies a batch and removes its records that are void or above `up_to`. A batch that did not arrive intact is reread
+/// individually, which also yields a precise error.
 async fn live_batch(
     log: &NodeLog,
     (stored, read): (&StoredBatch, Option<Bytes>),

@@ -1,4 +1,4 @@
-//! The network side of a storage node: connections, and replies to what they ask for.
+//! The network side of a storage node: connections, read requests and replies.
 
 mod connection;
 mod log_reads;
@@ -23,22 +23,22 @@ use outbox::Outbox;
 pub(crate) use read_server::ReadServer;
 pub(crate) use replies::Replies;
 
-/// Takes the replies of one connection.
+/// The destination for one connection's replies.
 pub trait ReplySink {
     /// Adds the reply to request `request`; [`ReplySink::flush`] sends it.
     fn push(&self, request: u64, reply: &Reply);
 
-    /// Sends what was added.
+    /// Sends the buffered replies.
     fn flush(&self);
 
-    /// Sends what was added, together with what is still added in this turn of the thread.
+    /// Sends the buffered replies at the end of this event loop iteration, together with any added until then.
     fn flush_soon(&self) {
         self.flush();
     }
 }
 
-/// Accepts connections until dropped, at most `connections_max` at a time: more are closed at once, so that the files of log and
-/// pages can always be opened.
+/// Accepts connections until dropped. Connections beyond `connections_max` are closed immediately, so that file descriptors remain
+/// for the log and the page store.
 pub async fn serve(node: Rc<Node>, listener: TcpListener, connections_max: usize) {
     let mut acceptor = Acceptor::new(listener);
     let (mut next, open) = (0, Rc::new(()));
@@ -56,7 +56,7 @@ pub async fn serve(node: Rc<Node>, listener: TcpListener, connections_max: usize
                 METRICS.error("too_many_connections");
                 tracing::warn!(
                     %peer, connections_max,
-                    "a connection was closed: more would take the files that this node needs; raise its limit (ulimit -n)"
+                    "connection rejected: the remaining file descriptors are reserved for data files; raise the limit (ulimit -n)"
                 );
             }
             Err(error) => {

@@ -1,8 +1,8 @@
-//! Replies on their way out of one connection. They are gathered in memory and sent by one system call where the socket
-//! takes them; what it does not take is sent by a task when it can. The same task sends what may wait for the end of the
-//! turn: it runs behind everybody whom the turn woke, so pages whose reads ended together leave together.
+//! The send buffer of one connection. Replies are gathered in memory and sent with one system call if the socket accepts them, and
+//! a background task sends the rest when it can. That task also performs deferred flushes. It runs after the other tasks woken in
+//! the same event loop iteration, so pages whose reads completed together are sent together.
 //!
-//! Images of a request for several pages are not gathered: they are sent from the memory to which the disk wrote them.
+//! The images of a multi-page read are not copied into the buffer, but sent directly from their disk read buffers.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -16,19 +16,19 @@ use tokio::sync::Notify;
 
 use super::ReplySink;
 
-/// A peer that does not read its replies is not read from while more than this waits for it.
+/// The node stops reading from a peer while more than this many reply bytes are waiting for it.
 const HIGH_WATER: usize = 16 << 20;
 
-/// Parts that one system call sends at most.
+/// The maximum number of buffers in one vectored write.
 const PARTS_AT_ONCE: usize = 128;
 
-/// What is to be sent: `parts`, then what is gathered.
+/// The unsent data of a connection: first `parts`, then `gathered`.
 #[derive(Debug, Default)]
 struct Waiting {
     parts: VecDeque<Bytes>,
     parts_bytes: usize,
     gathered: Vec<u8>,
-    /// Bytes of `gathered` that are sent.
+    /// The number of bytes of `gathered` that have been sent.
     sent: usize,
 }
 
@@ -37,7 +37,7 @@ impl Waiting {
         self.parts_bytes + self.gathered.len() - self.sent
     }
 
-    /// Adds images, which stay where they are, behind all that is there.
+    /// Appends images to the unsent data without copying them.
     fn push_images<'a>(&mut self, images: impl Iterator<Item = &'a Bytes>) {
         let mut gathered = Bytes::from(std::mem::take(&mut self.gathered));
         gathered.advance(std::mem::take(&mut self.sent));
@@ -47,7 +47,7 @@ impl Waiting {
         }
     }
 
-    /// Sends some of it, and says how much.
+    /// Makes one non-blocking write and returns the number of bytes sent.
     fn send(&mut self, socket: &WriteHalf) -> io::Result<usize> {
         if self.parts.is_empty() {
             let sent = socket.try_write(&self.gathered[self.sent..])?;
@@ -71,12 +71,12 @@ impl Waiting {
     }
 }
 
-/// See the module.
+/// The send side of a connection, with its buffered replies.
 #[derive(Debug)]
 pub(crate) struct Outbox {
     socket: WriteHalf,
     waiting: RefCell<Waiting>,
-    /// There is something for the task to send.
+    /// Notified when the background task has data to send.
     left: Notify,
     drained: Notify,
     closed: Cell<bool>,
@@ -93,7 +93,7 @@ impl Outbox {
         }
     }
 
-    /// True when nothing is left.
+    /// Sends as much as possible without blocking. Returns true if everything was sent.
     fn try_send(&self) -> io::Result<bool> {
         let mut waiting = self.waiting.borrow_mut();
         while waiting.len() > 0 {
@@ -105,14 +105,14 @@ impl Outbox {
             }
         }
         waiting.gathered.clear();
-        // One large reply must not hold its memory for ever.
+        // Shrink the buffer, so that one large reply does not hold its memory forever.
         waiting.gathered.shrink_to(1 << 20);
         waiting.sent = 0;
         self.drained.notify_one();
         Ok(true)
     }
 
-    /// Sends what was left to it, until the connection is closed.
+    /// Sends deferred and leftover data until the connection is closed.
     pub(crate) async fn send_remaining(&self) {
         while !self.closed.get() {
             self.left.notified().await;
@@ -126,14 +126,14 @@ impl Outbox {
         }
     }
 
-    /// Resolves when little enough waits to take more requests.
+    /// Resolves when the unsent data is small enough to accept more requests.
     pub(crate) async fn room(&self) {
         while !self.closed.get() && self.waiting.borrow().len() > HIGH_WATER {
             self.drained.notified().await;
         }
     }
 
-    /// Nothing more will be sent.
+    /// Stops sending on this connection.
     pub(crate) fn close(&self) {
         self.closed.set(true);
         self.left.notify_one();

@@ -1,4 +1,4 @@
-//! Answers a peer that copies a segment, or repairs an image, with page images.
+//! Serves page images to a peer that is copying a segment or repairing a page.
 
 use std::rc::Rc;
 
@@ -10,11 +10,11 @@ use crate::core::{BLOCK_PAGES, CopyPlan, CopyWanted, Ticket};
 
 use super::ReadServer;
 
-/// Pages built at once for a copy: enough for long transfers, few enough that reads for clients have their turn.
+/// The number of pages built at a time for a copy: enough for large reads, but few enough not to starve client reads.
 const PAGES_AT_ONCE: usize = 32;
 
 impl ReadServer {
-    /// Serves part of a copy from a task of its own: the images are read from the disk.
+    /// Serves one part of a page copy in a separate task, because the images are read from disk.
     pub(crate) fn serve_copy(self: &Rc<Self>, ticket: Ticket, wanted: CopyWanted) {
         let task = self.clone();
         self.host.spawn(Box::pin(async move {
@@ -27,7 +27,7 @@ impl ReadServer {
         }));
     }
 
-    /// All images of the part or none: a page that is left out is taken for one that was never written.
+    /// Builds the reply with all images of the part, or fails. The peer would treat an omitted page as never written.
     async fn copy_of(&self, wanted: CopyWanted) -> Result<Reply, SegmentError> {
         let stopping = |_| SegmentError::Stopping { what: "the node is being closed".into() };
         let _turn = self.copies.acquire().await.map_err(stopping)?;
@@ -38,7 +38,7 @@ impl ReadServer {
             let built = self.reader.build_pages(wanted.segment, plans.to_vec()).await;
             for (plan, (page, _)) in plans.iter().zip(built) {
                 if let Err(SegmentError::Damaged { .. }) = page {
-                    // The peer asks another copy meanwhile.
+                    // Start a repair without waiting for it. The peer tries another copy meanwhile.
                     let _ = self.reader.repairs.request(wanted.segment, plan.page);
                 }
                 match page? {
@@ -54,7 +54,7 @@ impl ReadServer {
         Ok(Reply::Pages(PagesReply { point, vdl, pgmrpl, next, images: Bytes::from(images) }))
     }
 
-    /// Plans the part once the block of the page map that it needs is in memory.
+    /// Plans one part of a page copy, loading the page map block that it needs.
     async fn plan_copy(&self, wanted: CopyWanted) -> Result<CopyPlan, SegmentError> {
         loop {
             let planned = self.segments.borrow().plan_copy(wanted)?;

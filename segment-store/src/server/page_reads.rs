@@ -1,5 +1,5 @@
-//! Answers page reads: at once where a few records in memory are enough, else from a task of its own. Pages that are asked for
-//! together are answered together.
+//! Serves page reads: immediately if a few cached records suffice, otherwise in a separate task. A multi-page request gets a
+//! single reply.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -18,10 +18,10 @@ use crate::pages::read_many::Built;
 
 use super::ReadServer;
 
-/// How long a read waits for a page that is being repaired. The reader asks another copy meanwhile, which is sooner.
+/// How long a read waits for a page repair. The reader meanwhile tries another copy, which is usually faster.
 const REPAIR_PATIENCE: Duration = Duration::from_millis(500);
 
-/// Pages that are cut before appends and other reads have their turn.
+/// The number of pages to filter before yielding to appends and other reads.
 const CUT_AT_ONCE: usize = 16;
 
 async fn excerpts(pages: &[PageResult], selection: &Selection) -> Vec<Option<Bytes>> {
@@ -57,7 +57,7 @@ impl ReadServer {
             task.reply_page(ticket, wanted, page, source, started);
             let others = task.page_reads.get() - 1;
             task.page_reads.set(others);
-            // Pages whose reads end together leave together. A single one need not wait for that.
+            // Batch the replies of reads that complete together. The last outstanding read flushes immediately.
             if others == 0 {
                 task.replies.flush(ticket.connection);
             } else {
@@ -66,7 +66,8 @@ impl ReadServer {
         }));
     }
 
-    /// Serves several pages. One that cannot be made from what is here is left to a read of its own, which others do not wait for.
+    /// Serves a multi-page read. A page that cannot be built locally is marked as failed for the reader to request separately, so
+    /// that the others are not delayed.
     pub(crate) fn serve_pages(self: &Rc<Self>, ticket: Ticket, wanted: PagesWanted) {
         let started = self.host.now();
         let pin = self.pages.pins.pin();
@@ -109,14 +110,15 @@ impl ReadServer {
             tracing::error!(statement, %page, %error, "a page cannot be served from this copy");
             if let SegmentError::Damaged { .. } = error {
                 METRICS.error("damaged");
-                // The reader asks for the page again, and another copy where that takes long.
+                // Start a repair without waiting. The reader retries the page, and tries another copy if that is slow.
                 let _ = self.reader.repairs.request(segment, page);
             }
             PageResult::Failed
         })
     }
 
-    /// Builds a damaged page again if a peer helps soon. Otherwise the repair goes on without this read.
+    /// Requests a repair of a damaged page and builds the page again if it completes in time. Otherwise returns `None`, and the
+    /// repair continues.
     async fn build_after_repair(&self, wanted: PageWanted) -> Option<Result<PageBuf, SegmentError>> {
         let repaired = self.reader.repairs.request(wanted.segment, wanted.page)?;
         if !host::timeout(&*self.host, REPAIR_PATIENCE, repaired).await?.ok()? {

@@ -1,4 +1,4 @@
-//! What answering reads takes. Each kind of read has a module of its own: pages, log, and copies of pages for peers.
+//! The state shared by the handlers of page reads, log reads and page copies, each of which has its own module.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -13,12 +13,12 @@ use crate::pages::read::PageReader;
 
 use super::Replies;
 
-/// Parts of copies that are made for peers at once. Each holds two megabytes of images in memory.
+/// The maximum number of page copy requests served concurrently. Each holds 2 MiB of images in memory.
 const COPIES_AT_ONCE: usize = 4;
-/// Requests for several pages that are served at once. Each holds up to half a megabyte of images in memory.
+/// The maximum number of multi-page reads served concurrently. Each holds up to 512 KiB of images in memory.
 const BATCHES_AT_ONCE: usize = 16;
 
-/// See the module.
+/// Serves page reads, log reads and page copies.
 pub(crate) struct ReadServer {
     pub(super) host: Rc<dyn Host>,
     pub(super) segments: Segments,
@@ -26,7 +26,7 @@ pub(crate) struct ReadServer {
     pub(super) pages: Rc<NodePages>,
     pub(super) reader: Rc<PageReader>,
     pub(super) replies: Rc<Replies>,
-    /// Page reads that wait for the disk.
+    /// The number of single-page reads in progress in their own tasks.
     pub(super) page_reads: Cell<usize>,
     pub(super) copies: Semaphore,
     pub(super) batches: Semaphore,

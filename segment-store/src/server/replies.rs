@@ -1,4 +1,4 @@
-//! Replies by connection. A reply to a connection that was closed is dropped.
+//! Routes replies to their connections. A reply to a closed connection is dropped.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use super::ReplySink;
 use crate::core::Ticket;
 use crate::metrics::METRICS;
 
-/// See the module.
+/// The reply sink of each open connection.
 #[derive(Default)]
 pub(crate) struct Replies {
     sinks: RefCell<BTreeMap<u64, Rc<dyn ReplySink>>>,
@@ -22,7 +22,7 @@ impl Replies {
         self.sinks.borrow_mut().insert(id, sink);
     }
 
-    /// Connection `id` was closed.
+    /// Removes the sink of a closed connection.
     pub(crate) fn close(&self, id: u64) {
         self.sinks.borrow_mut().remove(&id);
     }
@@ -44,7 +44,7 @@ impl Replies {
         }
     }
 
-    /// Sends the replies of a connection at the end of the thread's turn, together with those that are still added.
+    /// Sends a connection's replies at the end of this event loop iteration, together with any added until then.
     pub(crate) fn flush_soon(&self, connection: u64) {
         if let Some(sink) = self.sinks.borrow().get(&connection) {
             sink.flush_soon();

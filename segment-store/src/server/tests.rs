@@ -1,4 +1,4 @@
-//! A node on a real folder and loopback, spoken to in real frames.
+//! Tests a node on a real folder through the wire protocol over loopback.
 
 use std::path::Path;
 use std::rc::Rc;
@@ -22,7 +22,7 @@ use crate::node::Node;
 use crate::server;
 use crate::testing::{IDENTITY, SEGMENT, Writer, append, block_on, create, epochs, options};
 
-/// Connections that a node of these tests takes.
+/// The connection limit of the nodes in these tests.
 const CONNECTIONS_MAX: usize = 16;
 
 struct Served {
@@ -49,7 +49,7 @@ impl Served {
         Served::on(disk::open(dir).expect("disk"), Flush::LinkedFdatasync).await
     }
 
-    /// As by SIGKILL: whatever was not durable is gone.
+    /// Stops the node as SIGKILL would, losing whatever was not durable.
     async fn kill(self) {
         for task in self.tasks {
             task.abort();
@@ -164,7 +164,7 @@ async fn the_life_of_a_node(make: impl AsyncFn() -> Served) {
     served.kill().await;
 }
 
-/// Pages that are asked for together, in an order of the asker's, one of them never written.
+/// Checks a multi-page read in arbitrary page order, including a page that was never written.
 async fn check_pages(peer: &mut Peer, writer: &Writer, point: Lsn) {
     let numbers = [6, 99, 0, 20, 3];
     let request = Request::ReadPages {
@@ -342,7 +342,7 @@ fn log_of_many_small_batches_is_read_in_few_transfers() {
         assert_eq!(peer.ask(&all).await, whole);
         assert!((1..=3).contains(&(reads() - before)), "{} reads", reads() - before);
 
-        // What a transfer spoils is read once more by itself.
+        // A batch that a large read returned corrupt is reread individually.
         disk.misread_once(&crate::log::file_name(served.node.log.hot.borrow().first_file()));
         assert_eq!(peer.ask(&all).await, whole);
         assert!(disk.has_misread());
@@ -423,7 +423,7 @@ fn a_full_device_refuses_log_serves_reads_and_recovers() {
         let mut peer = served.connect().await;
         peer.ask(&create(1)).await;
         let mut writer = Writer::new(1);
-        // The spare file is made in the background; from then on there is no space for another.
+        // Wait for the spare file to be created in the background, then leave no space for another.
         while served.node.log.hot.borrow().spares() == 0 {
             tokio::task::yield_now().await;
         }
@@ -492,7 +492,7 @@ fn one_connection_too_many_is_closed_at_once_and_room_is_used_again() {
         for _ in 0..CONNECTIONS_MAX {
             peers.push(served.connect().await);
         }
-        // A connection that is served waits for its first request.
+        // An accepted connection stays open while it waits for its first request.
         let is_closed = async || {
             let mut peer = Peer::raw(served.addr).await;
             tokio::time::timeout(Duration::from_millis(300), peer.reader.next()).await.is_ok()

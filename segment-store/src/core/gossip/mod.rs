@@ -1,19 +1,19 @@
-//! Gossip: how a copy learns from a peer's state what it lacks, and gets it without the writer.
+//! Gossip: a segment compares its state with a peer's and fetches what it is missing, without involving the writer.
 //!
-//! Nothing is done here that the volume's own opener or writer could not have done at the same moment:
-//! - **Epochs.** A peer that has a higher epoch got it from an opener (or from a peer that did). Recording it here is what
-//!   that opener's `OpenSegment` would do; it promises nothing to anybody, and only locks older writers out.
-//! - **Truncation list.** A list is taken over only under the very epoch whose opening wrote it, that is when its last
-//!   range carries the volume epoch that is recorded here. An opening decides its list once, so this is its own `Truncate`
-//!   come by another way, whether or not the opener lives. An older list is never taken under a newer epoch: the opening
-//!   that is under way has counted this copy with what it holds, and will say itself what is void. A range that the
-//!   newest list does not have belongs to an opening that never completed; it goes as the list comes.
-//! - **Log.** Fetched only between copies with equal epochs and equal lists that hold the current opening's range: then both
-//!   count the same records as live, and what lies below the peer's SCL is either at or below the VDL which that opening
-//!   found, or was written by the current writer for all six. It is admitted as if from the writer, under the epochs
-//!   that it was asked for with: if an opener came meanwhile, it is fenced.
-//! - **Pages.** See [`super::copying`]. Only where no peer's log reaches back. They come from full segments; a tail, which has
-//!   none, begins further on instead ([`super::tail`]).
+//! Gossip does only what the engine that opens or writes the volume could have done at the same moment:
+//! - **Epochs.** A peer's higher epoch came, directly or through other peers, from an engine that was opening the volume.
+//!   Recording it has the effect of that engine's `OpenSegment`: it promises nothing, and only fences older writers.
+//! - **Truncation list.** A list is adopted only under the epoch of the open that wrote it, that is, when its last range has the
+//!   volume epoch recorded here. An open chooses its list once, so this equals that open's own `Truncate`, whether or not its
+//!   engine is still alive. An older list is never adopted under a newer epoch: the open in progress has counted this segment with
+//!   its current records, and will itself declare what is void. A range that is missing from the newest list belongs to an open
+//!   that never completed, and is dropped when that list is adopted.
+//! - **Log.** Log is fetched only between segments with equal epochs and equal lists that include the current open's range. Both
+//!   then regard the same records as live, and everything below the peer's SCL is either at or below the VDL that the open found,
+//!   or was written by the current writer for all six segments. Fetched log is admitted as if it came from the writer, under the
+//!   epochs of the request, so it is fenced if another engine has opened the volume meanwhile.
+//! - **Pages.** Pages are copied only if no peer's log reaches back far enough ([`super::copying`]), and only from full segments.
+//!   A tail segment has no pages, and skips ahead instead ([`super::tail`]).
 
 use std::time::Duration;
 
@@ -22,38 +22,39 @@ use sextant_redo::{Lsn, PageId, SegmentKind, TruncationRange, VolumeEpoch};
 
 use super::{Copying, Segment};
 
-/// Until a copy that lacks something, or seems to, asks again.
+/// The gossip interval for a segment that is, or appears to be, missing data.
 pub const SOON: Duration = Duration::from_millis(100);
-/// Until a copy with which all is well asks again.
+/// The gossip interval for an up-to-date full segment.
 pub const WELL: Duration = Duration::from_secs(2);
 
-/// Copies of one node that ask every [`WELL`] although nothing changes. Where there are more, they share that rate.
+/// Up to this many idle segments of a node each gossip once per [`WELL`] interval. If there are more, they share the same total
+/// rate.
 const QUIET_COPIES: usize = 32;
-/// A copy that so many peers in a row agree with forms a read quorum with them, so it lacks nothing that is durable.
+/// A segment that agrees with this many consecutive peers forms a read quorum with them, so it is missing no durable record.
 const AGREEING_PEERS: usize = 2;
 
-/// Until a tail with which all is well asks again: what it hears says how much log it may give up.
+/// The gossip interval for an up-to-date tail segment. The replies determine how much log it may discard.
 pub const TAIL_WELL: Duration = Duration::from_millis(500);
 
-/// Where a copy stands, as it compares itself with a peer.
+/// The local segment's state, as gossip compares it with a peer's.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Standing {
-    /// What it keeps.
+    /// Whether this is a full or a tail segment.
     pub kind: SegmentKind,
-    /// What it tells others.
+    /// The state that this segment reports to peers.
     pub state: SegmentState,
-    /// It can tell live records from void ones.
+    /// Whether the segment can distinguish live records from void ones under its current epoch.
     pub cleared: bool,
-    /// A copy of pages that is under way.
+    /// The page copy in progress, if any.
     pub copying: Option<Copying>,
-    /// Log is there without a hole to here, from the SCL on, or from the point of the copy that is under way.
+    /// The LSN up to which the log has no hole, starting from the SCL, or from the copy point during a page copy.
     pub reach: Lsn,
-    /// Holes below the highest LSN.
+    /// The number of holes in the log below the highest LSN.
     pub holes: usize,
 }
 
 impl Standing {
-    /// Where `segment` stands.
+    /// Captures the current state of `segment`.
     #[must_use]
     pub fn of(segment: &Segment) -> Standing {
         let (state, copying) = (segment.state(), segment.copying());
@@ -62,45 +63,45 @@ impl Standing {
         Standing { kind: segment.kind(), state, cleared: segment.is_cleared(), copying, reach, holes }
     }
 
-    /// True when something is missing for sure.
+    /// Whether the segment is known to be missing log, pages or the current truncation range.
     #[must_use]
     pub fn is_wanting(&self) -> bool {
         self.holes > 0 || self.copying.is_some() || !self.cleared
     }
 }
 
-/// What to do next.
+/// The next gossip action for a segment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
-    /// The peer has nothing that this copy lacks, or nothing that may be taken now.
+    /// Do nothing: the peer has nothing that this segment needs and may fetch now.
     Rest,
     /// Record these epochs, then compare again.
     Record(Epochs),
-    /// Take over this truncation list, then compare again.
+    /// Adopt this truncation list, then compare again.
     TakeList(Vec<TruncationRange>),
-    /// Ask for log in `(after, up_to]`.
+    /// Fetch the log in `(after, up_to]` from the peer.
     Fetch {
-        /// Above this LSN.
+        /// The exclusive lower bound.
         after: Lsn,
-        /// At or below this LSN.
+        /// The inclusive upper bound.
         up_to: Lsn,
     },
-    /// Ask for page images as of `at` (zero: the peer names a point) from `from` on.
+    /// Fetch page images as of `at`, starting at page `from`.
     Copy {
-        /// The copy's point.
+        /// The copy point. Zero lets the peer choose it.
         at: Lsn,
-        /// The first page wanted.
+        /// The first page to fetch.
         from: PageId,
     },
-    /// A tail: begin where all full segments have what lies in front, if that is known.
+    /// For a tail segment: skip ahead to an LSN up to which all full segments are complete, if one is known.
     Begin,
 }
 
-/// What comparing two copies says, without regard to other peers.
+/// The result of comparing this segment with a single peer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Comparison {
     Step(Step),
-    /// The peer is ahead, but its log does not reach back to here.
+    /// The peer is ahead, but has already discarded the log that this segment needs.
     LogGone,
 }
 
@@ -130,38 +131,38 @@ fn compare(mine: &Standing, theirs: &SegmentState) -> Comparison {
     Comparison::Step(step)
 }
 
-/// One segment's gossip: whose turn it is to be asked, and what was learnt so far.
+/// The gossip state of one segment: which peer to contact next, and what earlier replies showed.
 #[derive(Debug, Clone, Default)]
 pub struct Gossip {
-    /// When a peer was last asked.
+    /// When a peer was last contacted.
     asked: Option<Duration>,
-    /// How long the last answer makes us wait whatever is missing: the rate of a copy.
+    /// The minimum delay before the next request, even if data is missing. It limits the copy rate.
     pause: Duration,
     turn: usize,
-    /// Under these epochs what follows was learnt.
+    /// The epochs under which the following fields were observed.
     under: Epochs,
-    /// Some peer was complete to here. What has come since came without us.
+    /// The highest SCL seen on a peer that was ahead of this segment.
     ahead: Lsn,
-    /// So many answers in a row offered no log, while some peer is ahead.
+    /// The number of consecutive replies that offered no log while some peer is known to be ahead.
     in_vain: usize,
-    /// One of these peers is ahead, but has no log that reaches back.
+    /// Whether one of those replies came from a peer that is ahead but has discarded the needed log.
     log_gone: bool,
-    /// The last step was to ask for log, or to begin a copy of pages: when something came, the peers are counted anew.
+    /// Whether the last step fetched log or started a page copy. If so, progress resets the count of unhelpful replies.
     asks_anew: bool,
-    /// While pages are copied, log and pages take turns: the peers free log as time goes by.
+    /// Whether to fetch pages next. A page copy alternates between pages and log, because peers discard log over time.
     pages_next: bool,
-    /// So many peers in a row had just these epochs and this log, as this copy had.
+    /// How many consecutive peers had the same epochs and SCL as this segment, and those values.
     agreed: (usize, Epochs, Lsn),
 }
 
 impl Gossip {
-    /// The first peer to ask is drawn from `seed`, so that not all copies ask the same.
+    /// Creates the gossip state. `seed` selects the first peer, so that segments do not all contact the same one.
     #[must_use]
     pub fn new(seed: usize) -> Gossip {
         Gossip { turn: seed, ..Gossip::default() }
     }
 
-    /// True when it is time to ask: soon again where something is missing, or seemed to be.
+    /// Whether it is time to contact a peer. The interval is shorter while data is, or appears to be, missing.
     #[must_use]
     pub fn is_due(&self, now: Duration, mine: &Standing) -> bool {
         let wanting = mine.is_wanting() || self.ahead > mine.reach;
@@ -170,7 +171,8 @@ impl Gossip {
         self.asked.is_none_or(|asked| now >= asked + interval)
     }
 
-    /// True when a copy that is due can wait, on a node with so many `copies`: it has not changed since its peers agreed with it.
+    /// Whether a due exchange can be postponed on a node with `copies` segments, because this segment has not changed since its
+    /// peers agreed with it.
     #[must_use]
     pub fn can_wait(&self, now: Duration, mine: &Standing, copies: usize) -> bool {
         let (peers, epochs, scl) = self.agreed;
@@ -182,13 +184,13 @@ impl Gossip {
             && self.asked.is_some_and(|asked| now < asked + interval)
     }
 
-    /// Which of `peers` is to be asked.
+    /// Returns the index of the next peer to contact, below `peers`.
     #[must_use]
     pub fn peer(&self, peers: usize) -> usize {
         self.turn % peers.max(1)
     }
 
-    /// What to do now that a peer of this kind, one of `peers`, has told its state.
+    /// Chooses the next step after a peer of kind `peer` reported the state `theirs`. `peers` is the number of peers.
     pub fn on_state(
         &mut self,
         mine: &Standing,
@@ -225,7 +227,7 @@ impl Gossip {
                 } else if mine.reach < known {
                     step
                 } else {
-                    // Seen for the first time: most likely the writer's batch is on its way to this copy too.
+                    // First sign of this lag: the writer's batch is most likely still in flight to this segment.
                     self.begin_round();
                     Step::Rest
                 }
@@ -248,8 +250,8 @@ impl Gossip {
         (self.in_vain, self.log_gone) = (0, false);
     }
 
-    /// The peer is no further on, or cannot be compared with now. It counts as asked while somebody is known to be ahead; when
-    /// all were asked and nobody is any more, whoever was is not waited for.
+    /// Handles a peer that is not ahead, or cannot be compared now. Such replies are counted while some peer is known to be ahead.
+    /// If a full round finds no peer ahead, the segment stops trying to catch up to that LSN.
     fn offered_nothing(&mut self, mine: &Standing, peers: usize) {
         self.in_vain += 1;
         if self.ahead <= mine.reach || (self.in_vain >= peers && !self.log_gone) {
@@ -258,7 +260,7 @@ impl Gossip {
         }
     }
 
-    /// Goes on with the copy under way, unless it is the log's turn, or the peer has no pages.
+    /// Returns the next step of the page copy in progress, or `otherwise` if log should be fetched next or the peer has no pages.
     fn copy_on(&self, mine: &Standing, peer: SegmentKind, otherwise: Step) -> Step {
         match mine.copying.filter(|_| peer.is_full()) {
             Some(Copying { point, next }) if self.pages_next || otherwise == Step::Rest => {
@@ -268,18 +270,18 @@ impl Gossip {
         }
     }
 
-    /// A peer was asked and gave what was wanted: it is asked again after `pause`.
+    /// Records that the peer delivered the requested data. The same peer is contacted again after `pause`.
     pub fn on_progress(&mut self, now: Duration, pause: Duration) {
         (self.asked, self.pause) = (Some(now), pause);
         if std::mem::take(&mut self.asks_anew) {
-            // Not before: should this peer fail, the next one is asked for its pages at once. Counting to all of them again
-            // would lead to the same one. And what a peer says it has of the log counts when it came: it may be damaged, and
-            // the other copies of it gone.
+            // Reset the round only now, after data has arrived. If this peer had failed, the next one must be asked for pages
+            // immediately, since counting a full round again would select the same peer. Also, a peer's claim to have the log
+            // counts only once it is delivered: that log may be corrupt, and the other copies of it discarded.
             self.begin_round();
         }
     }
 
-    /// A peer was asked and has nothing for us, or cannot give it: the next time it is another one's turn.
+    /// Records that the peer had nothing to offer or failed to deliver it, and moves on to the next peer.
     pub fn on_rest(&mut self, now: Duration) {
         (self.asked, self.pause) = (Some(now), Duration::ZERO);
         self.turn = self.turn.wrapping_add(1);

@@ -1,6 +1,6 @@
-//! Six copies that gossip while writers come and go: openings that die at any step, zombies that go on writing, log that
-//! was fetched long ago and arrives now. Nothing acknowledged is lost, nothing void comes back, and with the last
-//! writer dead the copies become equal by gossip alone.
+//! Tests six gossiping segments while writers change: opens fail at any step, fenced writers keep writing, and fetched log arrives
+//! late. No acknowledged record may be lost, no void record may reappear, and after the last writer dies the segments must
+//! converge through gossip alone.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -20,7 +20,7 @@ const QUORUM: usize = 4;
 const LAL: u64 = 10_000;
 const PAGES: u64 = 4;
 
-/// One copy, whose log is durable at once.
+/// One segment, whose log writes are durable immediately.
 struct Copy {
     store: Store,
     log: BTreeMap<LogAddress, Bytes>,
@@ -88,7 +88,7 @@ impl Copy {
     }
 }
 
-/// A writer as it knows itself: it may be a zombie.
+/// A writer's own view of its state. It may have been fenced without knowing.
 struct Session {
     writer: Writer,
     sent: Vec<Bytes>,
@@ -135,7 +135,7 @@ impl World {
         self.chance % below
     }
 
-    /// A subset; each copy is in with three chances of four.
+    /// Picks a random subset of the segments, each with probability 3/4.
     fn some(&mut self) -> Vec<usize> {
         (0..COPIES).filter(|_| self.draw(4) > 0).collect()
     }
@@ -164,7 +164,7 @@ impl World {
         }
     }
 
-    /// An old batch of somebody arrives again, or for the first time.
+    /// Delivers an old batch of some writer, either again or for the first time.
     fn late(&mut self) {
         let session = self.draw(self.sessions.len() as u64) as usize;
         let sent = self.sessions[session].sent.len() as u64;
@@ -175,7 +175,7 @@ impl World {
         }
     }
 
-    /// One copy asks one peer; what it fetches may be on its way for long. True when there was something to do.
+    /// Lets one segment gossip with one peer. Fetched log may be delayed. Returns true if there was something to do.
     fn gossip(&mut self, copy: usize, peer: usize, at_once: bool) -> bool {
         let mine = Standing::of(self.copies[copy].segment());
         let asked = mine.state.epochs;
@@ -232,7 +232,7 @@ impl World {
         }
     }
 
-    /// An opening over `reachable`, which dies before `dies` of its steps are done. True when it became the writer.
+    /// Opens the volume through the `reachable` segments, failing after `dies` steps. Returns true if the open completed.
     fn open(&mut self, reachable: &[usize], dies: usize) -> bool {
         self.epoch += 1;
         let (epoch, mut steps) = (self.epoch, 0..dies);
@@ -283,7 +283,7 @@ impl World {
         }
         assert!(vdl >= self.acked, "{} was acknowledged, {vdl} was found", self.acked);
         let mut writer = Writer::new(epoch);
-        // Its own history is what the copies have.
+        // The new writer continues from the log that the segments have.
         (writer.last, writer.vdl, writer.next) = (vdl, vdl, own.to.advance(1));
         self.sessions.push(Session { writer, sent: Vec::new(), scls: [Lsn::ZERO; COPIES] });
         true
@@ -333,7 +333,7 @@ proptest! {
                 _ => world.chatter(),
             }
         }
-        // Two copies are out of the last opener's reach; then it is dead, and so is everybody else.
+        // The last open cannot reach two of the segments. Afterwards all writers are dead.
         let start = world.draw(COPIES as u64) as usize;
         let reachable: Vec<usize> = (0..QUORUM).map(|n| (start + n) % COPIES).collect();
         let mut tries = 0;
@@ -349,7 +349,7 @@ proptest! {
             busy = false;
             for copy in 0..COPIES {
                 for peer in (0..COPIES).filter(|peer| *peer != copy) {
-                    // The second time: something seen ahead once may be on its way from the writer.
+                    // Gossip twice: the first time a peer is seen ahead, the log is assumed to be in flight from the writer.
                     busy |= world.gossip(copy, peer, true) | world.gossip(copy, peer, true);
                 }
             }
@@ -388,7 +388,7 @@ fn an_older_list_is_not_taken_under_a_newer_epoch() {
     assert_eq!(ask(&mut copies), Step::Rest, "the opener of epoch 3 will say itself what is void");
 }
 
-/// Seed 2099: of five peers, none of which had the log, one could not give its pages, and was asked for them each time.
+/// Seed 2099: none of five peers had the log, and the one peer that could not serve its pages was chosen every time.
 #[test]
 fn a_peer_that_cannot_give_its_pages_is_not_the_only_one_asked() {
     let state = |scl, log_start| SegmentState {
@@ -439,7 +439,7 @@ fn standing(kind: SegmentKind, scl: u64) -> Standing {
     Standing { kind, reach: state.scl, state, cleared: true, copying: None, holes: 0 }
 }
 
-/// Three of five peers are no further on and two have no log from there on: pages are asked for as soon as each was asked.
+/// Three of five peers are not ahead and two have discarded the needed log. The page copy starts after one full round.
 #[test]
 fn peers_that_are_no_further_on_count_as_asked() {
     let (mut gossip, mine) = (Gossip::new(0), standing(SegmentKind::Full, 10));
@@ -451,7 +451,7 @@ fn peers_that_are_no_further_on_count_as_asked() {
     assert!(matches!(step(5), Step::Copy { at: Lsn::ZERO, .. }));
 }
 
-/// Seed 656: of five peers one said that it had the log, which was damaged there, and the others had freed it.
+/// Seed 656: one of five peers advertised the log but its copy was corrupt, and the others had discarded it.
 #[test]
 fn log_that_nobody_can_give_is_not_waited_for() {
     let (mut gossip, mine) = (Gossip::new(0), standing(SegmentKind::Full, 10));
@@ -469,12 +469,12 @@ fn log_that_nobody_can_give_is_not_waited_for() {
     let answers: Vec<Step> = (0..5).map(|n| step(n, false)).collect();
     assert_eq!(answers, [&rest, &rest, &fetch, &rest, &rest].map(Clone::clone));
     assert!(matches!(step(5, false), Step::Copy { at: Lsn::ZERO, .. }));
-    // Where it comes after all, it is log that is waited for.
+    // If the log does arrive, the segment keeps fetching log instead of pages.
     assert_eq!(step(7, true), fetch);
     assert_eq!(step(8, true), rest);
 }
 
-/// One peer had a little log, and others are far ahead without any: that it has been fetched does not mean that all is well.
+/// One peer has a little of the log, and others are far ahead without any. Fetching that part must not end the catch-up.
 #[test]
 fn whoever_got_a_part_goes_on_asking_soon() {
     let mut gossip = Gossip::new(0);
@@ -487,7 +487,7 @@ fn whoever_got_a_part_goes_on_asking_soon() {
     assert_eq!(step(&mut gossip, 20, &told(20, 0)), Step::Rest);
     gossip.on_rest(Duration::ZERO);
     assert!(gossip.is_due(SOON, &standing(SegmentKind::Full, 20)));
-    // Whoever was ahead has left meanwhile: behind a round without it nobody is waited for.
+    // The peer that was ahead has left. After one round without it, the segment stops trying to catch up.
     for _ in 0..5 {
         assert_eq!(step(&mut gossip, 20, &told(20, 0)), Step::Rest);
     }
@@ -496,7 +496,7 @@ fn whoever_got_a_part_goes_on_asking_soon() {
     assert!(gossip.is_due(WELL, &standing(SegmentKind::Full, 20)));
 }
 
-/// Of three full peers and two tails, none of which has the log, only full ones are asked for pages; a tail asks for none.
+/// With three full peers and two tails, none of which has the log, pages are requested only from full peers. A tail requests none.
 #[test]
 fn pages_come_from_full_segments_only() {
     let ahead = told(90, 50);

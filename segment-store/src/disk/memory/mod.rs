@@ -1,5 +1,5 @@
-//! A disk in memory for tests. Every operation that changes it is recorded, flushed or not, so that a test can ask what
-//! a crash would have left ([`trace`]); any operation can be made to fail.
+//! An in-memory disk for tests. It records every modifying operation, flushed or not, so that a test can compute what a crash
+//! would have left ([`trace`]). Any operation can be made to fail.
 
 pub(crate) mod trace;
 
@@ -10,10 +10,10 @@ use std::io;
 use super::{AlignedBuf, Disk, FileId, Flush, LocalFuture, Transfer};
 use trace::{Operation, Write};
 
-/// The files of a folder.
+/// The contents of a folder's files, by name.
 pub(crate) type Image = BTreeMap<String, Vec<u8>>;
 
-/// See the module.
+/// An in-memory disk with an operation trace and fault injection.
 #[derive(Debug, Default)]
 pub(crate) struct MemoryDisk {
     files: RefCell<Image>,
@@ -21,11 +21,11 @@ pub(crate) struct MemoryDisk {
     seen: RefCell<Vec<Operation>>,
     /// Countdown to an operation that fails.
     fail_after: Cell<Option<u64>>,
-    /// The error of whatever needs space.
+    /// If set, operations that need space fail with this error.
     full: Cell<Option<io::ErrorKind>>,
-    /// The file of which the next read goes wrong.
+    /// The file whose next read returns corrupt data.
     misread: RefCell<Option<String>>,
-    /// What was asked for, reads included.
+    /// The names of all operations so far, including reads.
     asked: RefCell<Vec<&'static str>>,
 }
 
@@ -38,7 +38,7 @@ impl MemoryDisk {
         self.files.borrow().clone()
     }
 
-    /// What has changed the disk so far.
+    /// Takes the trace of modifying operations.
     pub(crate) fn take_seen(&self) -> Vec<Operation> {
         self.seen.take()
     }
@@ -48,32 +48,32 @@ impl MemoryDisk {
         self.seen.borrow().len()
     }
 
-    /// Puts other bytes in a file's place.
+    /// Replaces a file's contents.
     pub(crate) fn put_file(&self, name: &str, bytes: Vec<u8>) {
         self.files.borrow_mut().insert(name.to_owned(), bytes);
     }
 
-    /// Creating, extending and reserving fails for lack of space.
+    /// Sets whether create, extend and reserve fail with `StorageFull`.
     pub(crate) fn set_full(&self, full: bool) {
         self.refuse_space(full.then_some(io::ErrorKind::StorageFull));
     }
 
-    /// Whatever needs space fails like this from now on.
+    /// Sets the error with which operations that need space fail.
     pub(crate) fn refuse_space(&self, error: Option<io::ErrorKind>) {
         self.full.set(error);
     }
 
-    /// The `n`-th operation from now on fails, counted from 1. A write that fails has written its first half.
+    /// Makes the `n`-th operation from now fail, counting from 1. A failed write still writes its first half.
     pub(crate) fn fail_nth(&self, n: u64) {
         self.fail_after.set(Some(n));
     }
 
-    /// The next read of a file brings a flipped bit in every sector.
+    /// Makes the next read of the file return one flipped bit in every sector.
     pub(crate) fn misread_once(&self, name: &str) {
         self.misread.replace(Some(name.to_owned()));
     }
 
-    /// True once the read that [`MemoryDisk::misread_once`] announced was made.
+    /// Whether the corrupt read set up by [`MemoryDisk::misread_once`] has happened.
     pub(crate) fn has_misread(&self) -> bool {
         self.misread.borrow().is_none()
     }
@@ -135,7 +135,7 @@ impl MemoryDisk {
         done
     }
 
-    /// A part of a file whose space was given back, or is taken again, holds nothing.
+    /// Zeroes a range of a file whose space was released or reserved again.
     fn wipe(&self, file: FileId, offset: u64, len: u64) -> io::Result<()> {
         let name = self.name_of(file)?;
         let wipe = Operation::Wipe { name, offset, len };

@@ -1,16 +1,16 @@
-//! What happened to a disk, in order, and what a crash in the midst of it can leave: everything that was flushed, any part
-//! of what was not, and any sectors of the write that was under way. What is durable by contract when it returns (making,
-//! renaming, deleting, replacing a file) is there or not at all while it is under way.
+//! The trace of a disk's operations, and the states that a crash can leave: everything that was flushed, any part of what was not,
+//! and any sectors of the write in progress. Operations that are durable on return (create, rename, delete, replace) are atomic
+//! under a crash.
 
 use super::Image;
 
-/// Bytes written.
+/// One recorded write.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Write {
     pub(crate) name: String,
     pub(crate) offset: u64,
     pub(crate) bytes: Vec<u8>,
-    /// Durable when it returned.
+    /// Whether the write was durable when it returned.
     pub(crate) is_flushed: bool,
 }
 
@@ -27,19 +27,19 @@ pub(crate) enum Operation {
     Sync { name: String },
 }
 
-/// Decides what a crash keeps.
+/// Decides which unflushed data survives a simulated crash.
 pub(crate) trait Fate {
-    /// True when a write that was not flushed is kept whole.
+    /// Whether the next unflushed write survives completely.
     fn keeps(&mut self) -> bool;
-    /// True when the operation under way was begun at all.
+    /// Whether the atomic operation in progress took effect.
     fn begun(&mut self) -> bool;
-    /// Bytes of a sector.
+    /// Returns the sector size in bytes.
     fn sector(&self) -> usize;
-    /// True when a sector of the write under way got there, or of a last one that was not flushed.
+    /// Whether the next sector of a torn write reached the disk.
     fn keeps_sector(&mut self) -> bool;
 }
 
-/// What was not flushed is gone.
+/// A crash that loses everything that was not flushed.
 pub(crate) struct Gone;
 
 impl Fate for Gone {
@@ -60,11 +60,11 @@ impl Fate for Gone {
     }
 }
 
-/// A disk at a moment of its trace.
+/// The durable and volatile contents of a disk at one point of its trace.
 #[derive(Debug, Clone)]
 pub(crate) struct Platter {
     durable: Image,
-    /// Not flushed, oldest first.
+    /// Unflushed writes, oldest first.
     volatile: Vec<Write>,
 }
 
@@ -73,7 +73,7 @@ impl Platter {
         Platter { durable, volatile: Vec::new() }
     }
 
-    /// The operation has returned.
+    /// Applies a completed operation.
     pub(crate) fn done(&mut self, operation: &Operation) {
         match operation {
             Operation::Write(write) if !write.is_flushed => self.volatile.push(write.clone()),
@@ -102,14 +102,15 @@ impl Platter {
         flushed.iter().for_each(|write| put(&mut self.durable, write));
     }
 
-    /// What there is to read while the machine runs.
+    /// Returns the contents that reads see before a crash, including unflushed writes.
     pub(crate) fn image(&self) -> Image {
         let mut image = self.durable.clone();
         self.volatile.iter().for_each(|write| put(&mut image, write));
         image
     }
 
-    /// The process is killed while `under_way` runs: the system finishes what it was given, but nobody waits for a flush.
+    /// Returns the state after the process is killed during `under_way`. The kernel completes the operation, but does not flush
+    /// it.
     pub(crate) fn killed(&self, under_way: Option<&Operation>) -> Platter {
         let mut left = self.clone();
         match under_way {
@@ -122,7 +123,7 @@ impl Platter {
         left
     }
 
-    /// What a crash leaves while `under_way` runs.
+    /// Returns the contents that survive a machine crash during `under_way`.
     pub(crate) fn crash(&self, under_way: Option<&Operation>, fate: &mut dyn Fate) -> Image {
         let mut image = self.durable.clone();
         for write in &self.volatile {
@@ -156,7 +157,7 @@ fn tear(image: &mut Image, write: &Write, fate: &mut dyn Fate) {
     }
 }
 
-/// A change that is there or not.
+/// Applies an operation to `image` atomically.
 pub(super) fn change(image: &mut Image, operation: &Operation) {
     match operation {
         Operation::Create { name, len } => drop(image.insert(name.clone(), vec![0; *len as usize])),

@@ -1,4 +1,4 @@
-//! Copies 1 and 2 are full, 3 is a tail: what it keeps, what it gives up, and where it begins when it is far behind.
+//! Tests of which log a tail segment retains, discards and skips. Copies 1 and 2 are full, and copy 3 is a tail.
 
 use super::*;
 
@@ -21,7 +21,7 @@ fn log_start(group: &Group, id: u64) -> Lsn {
     group.node(id).segments.borrow().segments()[&SEGMENT].segment.chain().log_start()
 }
 
-/// Both full copies free log that the tail does not have. Up to where it has it.
+/// Makes both full copies free log that the tail has not received. Returns the tail's SCL.
 async fn leave_tail_behind(group: &Rc<Group>, writer: &mut Writer) -> Lsn {
     group.fill(writer, &[1, 2, 3], 5).await;
     let before = group.scl(TAIL);
@@ -51,7 +51,7 @@ fn a_tail_keeps_log_until_every_full_segment_has_it() {
         heal(&group, 2);
         until("copy 2 has everything", || group.scl(2) == writer.last).await;
         same_pages(&group, 2, &writer).await;
-        // Of the last batch no other one has said that it is durable.
+        // No later batch has declared the last batch durable.
         until("the tail has given log up", || log_start(&group, TAIL) > before).await;
         let used = || group.node(TAIL).log.hot.borrow().bytes_used();
         until("and its files are used again", || used() <= options().log_budget_bytes).await;
@@ -87,7 +87,7 @@ fn a_tail_that_is_too_far_behind_begins_further_on_and_stays_a_tail() {
         let (group, disks) = group_with_tail().await;
         let mut writer = Writer::new(1);
         let before = leave_tail_behind(&group, &mut writer).await;
-        // As long as one full segment is not heard nobody knows what it has.
+        // While one full segment is unreachable, the tail cannot know how much log that segment has.
         group.down.borrow_mut().insert(NodeId(2));
         heal(&group, TAIL);
         a_while().await;
@@ -106,7 +106,7 @@ fn a_tail_that_is_too_far_behind_begins_further_on_and_stays_a_tail() {
     });
 }
 
-/// The tail is asked for the log that a full segment lacks, and not for pages.
+/// A lagging full segment fetches log from the tail, but never pages.
 #[test]
 fn a_full_segment_that_is_behind_gets_log_from_a_tail() {
     block_on(async {
@@ -123,7 +123,7 @@ fn a_full_segment_that_is_behind_gets_log_from_a_tail() {
     });
 }
 
-/// A writer that was superseded long ago asked for a tail, and its request arrives when the node is to hold a full copy.
+/// A superseded writer's request to create a tail arrives when the node is assigned a full copy.
 #[test]
 fn a_copy_of_another_kind_than_the_seat_makes_room() {
     block_on(async {
@@ -133,7 +133,7 @@ fn a_copy_of_another_kind_than_the_seat_makes_room() {
         let members: Vec<NodeId> = (1..=3).map(NodeId).collect();
         let told = |epoch, full| Membership { epoch: MembershipEpoch(epoch), members: members.clone(), full };
         let wanted = Request::CreateSegment { segment: SEGMENT, epochs: epochs(1), kind: SegmentKind::Full };
-        // What is told of an older membership says nothing about the copy.
+        // A report about an older membership must not cause the copy to be dropped.
         group.told.replace(Some(told(0, members.clone())));
         heal(&group, TAIL);
         a_while().await;
@@ -149,8 +149,8 @@ fn a_copy_of_another_kind_than_the_seat_makes_room() {
     });
 }
 
-/// A tail finds where to begin while it is being dropped and the next copy on this node, a full one, is being made: that one
-/// does not take what was found out for a tail for pages of its own.
+/// A tail decides to skip ahead while it is being dropped and replaced by a full copy. The new copy must not take that skip as
+/// evidence that it has the pages.
 #[test]
 fn what_a_dropped_tail_found_out_says_nothing_of_the_full_copy_behind_it() {
     block_on(async {
