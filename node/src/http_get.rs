@@ -10,8 +10,8 @@ use tokio::time::timeout;
 
 use crate::inside;
 
-/// The maximum response size, in bytes.
-const ANSWER_BYTES_MAX: u64 = 4 << 20;
+/// The maximum size of a response, in bytes. A writer's `/health` takes about 8 MB at 13,000 protection groups.
+const ANSWER_BYTES_MAX: u64 = 64 << 20;
 
 /// Fetches `/health` from `host:port`, regardless of the status code. The error explains why there is no usable response.
 pub async fn health(address: &str, patience: Duration) -> Result<serde_json::Value, String> {
