@@ -308,7 +308,10 @@ impl EngineConfig {
             return Err("`instance` is empty; the lease needs a holder's name".to_owned());
         }
         if self.tier > TIER_MAX {
-            return Err(format!("`tier` is {}; it must be between 0 (highest priority) and {TIER_MAX}", self.tier));
+            return Err(format!(
+                "`tier` is {}; it must be between 0 (highest priority) and {TIER_MAX}",
+                self.tier
+            ));
         }
         if self.database.as_ref().is_some_and(|name| name.is_empty() || name.len() > 63) {
             return Err("`database` must have 1 to 63 bytes".to_owned());
@@ -330,7 +333,10 @@ impl EngineConfig {
             return Err("`processors_min` and `processors_max` must be at least 0.1, and the minimum must not exceed the maximum".to_owned());
         }
         if self.pause_after_s == Some(0) {
-            return Err("`pause_after_s` is 0: the engine would pause immediately. Omit the key to disable pausing".to_owned());
+            return Err(
+                "`pause_after_s` is 0: the engine would pause immediately. Omit the key to disable pausing"
+                    .to_owned(),
+            );
         }
         if self.pages_per_pg == 0 || self.connections_max == 0 {
             return Err("`pages_per_pg` and `connections_max` must be above 0".to_owned());
@@ -341,9 +347,7 @@ impl EngineConfig {
             );
         }
         if self.ssl_ca_file.is_some() && self.ssl_cert_file.is_none() {
-            return Err(
-                "`ssl_ca_file` requires `ssl_cert_file`, without which TLS is disabled".to_owned()
-            );
+            return Err("`ssl_ca_file` requires `ssl_cert_file`, without which TLS is disabled".to_owned());
         }
         if self.ssl_crl_file.is_some() && self.ssl_ca_file.is_none() {
             return Err("`ssl_crl_file` requires `ssl_ca_file`".to_owned());

@@ -190,9 +190,15 @@ impl Probe {
             state.open.as_ref().map(|open| Arc::clone(&open.server))
         };
         let Some(server) = server else { return };
-        tracing::info!(connections = server.connections(), "shutting down: sessions end when their transactions finish");
+        tracing::info!(
+            connections = server.connections(),
+            "shutting down: sessions end when their transactions finish"
+        );
         if !server.end(End::Leave, drain).await {
-            tracing::warn!(connections = server.connections(), "drain timeout expired; aborting open transactions");
+            tracing::warn!(
+                connections = server.connections(),
+                "drain timeout expired; aborting open transactions"
+            );
         }
     }
 
@@ -441,7 +447,10 @@ async fn name(database: &Arc<Database>, wanted: Option<&str>) -> Result<(), Engi
 async fn stop(server: &Server, drain: Duration) {
     tracing::info!(connections = server.connections(), "stopping: sessions end when their statement does");
     if !server.end(End::Drain, drain).await {
-        tracing::warn!(connections = server.connections(), "drain timeout expired; cancelling running statements");
+        tracing::warn!(
+            connections = server.connections(),
+            "drain timeout expired; cancelling running statements"
+        );
         server.end(End::Stop, GOODBYE).await;
     }
 }

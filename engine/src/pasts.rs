@@ -68,7 +68,8 @@ impl Pasts {
             return Ok(known);
         }
         if open.len() >= POINTS_MAX {
-            let message = format!("too many different sextant.as_of times in use (the maximum is {POINTS_MAX})");
+            let message =
+                format!("too many different sextant.as_of times in use (the maximum is {POINTS_MAX})");
             return Err(SqlError::new(INSUFFICIENT_RESOURCES, message)
                 .hint("End some of those sessions, or use the same time as one of them."));
         }

@@ -35,8 +35,7 @@ const WAKES: Duration = Duration::from_secs(3);
 pub(crate) const FOLLOWS_WRITER: u8 = 1;
 
 static RESTS: LazyLock<IntGauge> = LazyLock::new(|| {
-    register_int_gauge!("sextant_engine_paused", "1 while this engine is paused")
-        .expect("registered once")
+    register_int_gauge!("sextant_engine_paused", "1 while this engine is paused").expect("registered once")
 });
 
 static WOKEN: LazyLock<IntCounter> = LazyLock::new(|| {

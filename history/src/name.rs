@@ -93,9 +93,7 @@ pub enum ObjectName {
         number: u64,
     },
     /// A marker object reporting that a storage node cannot archive this encrypted volume because it lacks the key.
-    Refused {
-        node: NodeId,
-    },
+    Refused { node: NodeId },
     /// A marker object that keeps an LSN restorable for as long as the object exists.
     Keep {
         /// The retained LSN.

@@ -35,10 +35,7 @@ pub enum VolumeHistoryError {
         "the archive has no history of volume {volume} of cluster {cluster} yet: a storage node begins one within some minutes after \
          its start"
     )]
-    Unknown {
-        cluster: ClusterId,
-        volume: VolumeId,
-    },
+    Unknown { cluster: ClusterId, volume: VolumeId },
     /// The requested log precedes the start of the archive, or lies in a gap.
     #[error("the archive does not have the log after LSN {after}: the archived log resumes at {first}")]
     LogGone {

@@ -77,9 +77,7 @@ pub enum Request {
         segments: Segments,
     },
     /// Looks up a volume by name: [`crate::MetaClient::volume`].
-    Volume {
-        name: String,
-    },
+    Volume { name: String },
     /// Acquires a volume's writer lease: [`crate::MetaClient::acquire_writer`].
     Acquire {
         volume: VolumeId,
@@ -110,9 +108,7 @@ pub enum Request {
         successor: Option<String>,
     },
     /// Drops a volume: [`crate::MetaClient::drop_volume`].
-    DropVolume {
-        volume: VolumeId,
-    },
+    DropVolume { volume: VolumeId },
     /// Checks which of some volumes were dropped: [`crate::MetaClient::dropped`].
     Dropped {
         /// The cluster that the caller belongs to.
@@ -264,9 +260,7 @@ pub enum Request {
         known: Option<VolumeEpoch>,
     },
     /// Appends records to the audit trail: [`crate::MetaClient::note`].
-    Audited {
-        records: Vec<AuditRecord>,
-    },
+    Audited { records: Vec<AuditRecord> },
     /// Reads the audit trail: [`crate::MetaClient::audit`].
     AuditTrail,
     /// Wraps a request with the name of the operator that the audit trail should record for it.
@@ -277,9 +271,7 @@ pub enum Request {
         request: Box<Request>,
     },
     /// Reports that a storage node encrypts its data: [`crate::MetaClient::node_encrypts`].
-    NodeEncrypts {
-        node: NodeId,
-    },
+    NodeEncrypts { node: NodeId },
     /// Creates an encrypted volume: [`crate::MetaClient::create_encrypted_volume`].
     CreateEncrypted {
         /// The volume's unique name.
@@ -290,9 +282,7 @@ pub enum Request {
         segments: Segments,
     },
     /// Restricts an existing volume to storage nodes that encrypt: [`crate::MetaClient::encrypt_volume`].
-    EncryptVolume {
-        volume: VolumeId,
-    },
+    EncryptVolume { volume: VolumeId },
     /// Creates a branch of a volume: [`crate::MetaClient::create_branch`].
     CreateBranch {
         /// The branch's unique name.
@@ -328,10 +318,7 @@ pub enum Request {
         encrypted: bool,
     },
     /// Changes a volume's cross-region replication state: [`crate::MetaClient::change_region`].
-    Region {
-        volume: VolumeId,
-        change: RegionChange,
-    },
+    Region { volume: VolumeId, change: RegionChange },
     /// Swaps the names of two volumes: [`crate::MetaClient::exchange_names`].
     ExchangeNames {
         /// The first volume and its current epoch.
@@ -346,9 +333,7 @@ pub enum Request {
         drains: bool,
     },
     /// Removes a storage node from the cluster: [`crate::MetaClient::remove_node`].
-    RemoveNode {
-        node: NodeId,
-    },
+    RemoveNode { node: NodeId },
     /// Reports a storage node's disk usage.
     Room {
         node: NodeId,

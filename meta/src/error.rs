@@ -70,26 +70,18 @@ pub enum MetaError {
     },
     /// No volume has this name.
     #[error("there is no volume \"{name}\"")]
-    UnknownVolume {
-        name: String,
-    },
+    UnknownVolume { name: String },
     /// No volume has this ID.
     #[error("there is no volume with id {id}")]
-    UnknownVolumeId {
-        id: VolumeId,
-    },
+    UnknownVolumeId { id: VolumeId },
     /// The volume was dropped. Its writer, if still running, must stop.
     #[error(
         "volume {id} was dropped: nothing of it can be read or written any more, and its space is being freed"
     )]
-    VolumeDropped {
-        id: VolumeId,
-    },
+    VolumeDropped { id: VolumeId },
     /// The storage node is not registered, and must register again.
     #[error("storage node {node} is not registered; register it first")]
-    UnknownNode {
-        node: NodeId,
-    },
+    UnknownNode { node: NodeId },
     /// The request needs a feature level that some process in the cluster does not support yet: see [`crate::MetaClient::adopt`].
     #[error("level {level} cannot be used yet: {who}. Nothing was changed")]
     NotKnownYet {

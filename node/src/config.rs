@@ -13,10 +13,7 @@ use serde::de::DeserializeOwned;
 pub enum ConfigError {
     /// The file is not readable.
     #[error("cannot read the configuration file {path}: {source}")]
-    Read {
-        path: PathBuf,
-        source: std::io::Error,
-    },
+    Read { path: PathBuf, source: std::io::Error },
     /// The file's content is invalid. The message names the line, column and key.
     #[error("the configuration file {path} is not valid: {source}")]
     Invalid {

@@ -18,10 +18,7 @@ use x509_cert::ext::pkix::name::GeneralName;
 pub enum TlsError {
     /// A file cannot be read.
     #[error("cannot read {path}: {source}")]
-    Read {
-        path: PathBuf,
-        source: std::io::Error,
-    },
+    Read { path: PathBuf, source: std::io::Error },
     /// A file has invalid content.
     #[error("{path}: {cause}")]
     Content {

@@ -54,10 +54,7 @@ pub enum BatchError {
     },
     /// The checksum does not match.
     #[error("batch checksum is {stored:#010x} but its bytes give {computed:#010x}")]
-    Checksum {
-        stored: u32,
-        computed: u32,
-    },
+    Checksum { stored: u32, computed: u32 },
     /// Too short, too long or malformed.
     #[error("malformed batch: {0}")]
     Malformed(#[from] DecodeError),

@@ -25,10 +25,7 @@ const STAMP: u64 = 5;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Patch<'a> {
     /// Overwrites bytes from `offset` on.
-    Set {
-        offset: usize,
-        bytes: &'a [u8],
-    },
+    Set { offset: usize, bytes: &'a [u8] },
     /// Copies `len` bytes inside the page; the ranges may overlap.
     Move {
         /// The destination offset.
@@ -38,11 +35,7 @@ pub enum Patch<'a> {
         len: usize,
     },
     /// Writes one byte `len` times.
-    Fill {
-        offset: usize,
-        len: usize,
-        byte: u8,
-    },
+    Fill { offset: usize, len: usize, byte: u8 },
     /// Replaces the whole body: these bytes, then zeros.
     Image {
         /// The page body up to its last nonzero byte.
@@ -50,9 +43,7 @@ pub enum Patch<'a> {
     },
     /// Writes the LSN of the record that carries this patch, as 8 bytes LE. This lets a commit record contain its own LSN, which
     /// is unknown until it is allocated.
-    Stamp {
-        offset: usize,
-    },
+    Stamp { offset: usize },
 }
 
 /// Checks that a range lies inside the page body.

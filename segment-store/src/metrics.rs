@@ -131,7 +131,11 @@ impl Metrics {
                 "Bytes of one group, padding included",
                 exponential_buckets(4096.0, 2.0, 12)?,
             )?,
-            write_seconds: histogram("log_write_seconds", "Time to write and flush one group", latency.clone())?,
+            write_seconds: histogram(
+                "log_write_seconds",
+                "Time to write and flush one group",
+                latency.clone(),
+            )?,
             queued_bytes: gauge("log_queued_bytes", "Bytes that wait for the log")?,
             append_waiting_bytes: gauge(
                 "append_waiting_bytes",
@@ -154,7 +158,10 @@ impl Metrics {
             log_bytes: gauge("log_bytes", "Bytes of hot log in use on disk")?,
             log_cache_bytes: gauge("log_cache_bytes", "Bytes of the newest log in memory")?,
             pending_records: gauge("pending_records", "Records that are in no page image yet")?,
-            log_batches: gauge("log_batches", "Batches in the hot log, each of which has an entry in memory")?,
+            log_batches: gauge(
+                "log_batches",
+                "Batches in the hot log, each of which has an entry in memory",
+            )?,
             map_blocks: gauge("page_map_blocks", "Blocks of the page map in memory, 8 KiB each")?,
             page_reads: counters(
                 "page_reads_total",
@@ -216,7 +223,10 @@ impl Metrics {
                 "Attempts at a repair for which no peer had what was needed; they are repeated",
             )?,
             archive_written: counter("archive_written_bytes_total", "Bytes of runs written to the archive")?,
-            archive_held: gauge("archive_held_bytes", "Bytes of log retained only because they are not archived yet")?,
+            archive_held: gauge(
+                "archive_held_bytes",
+                "Bytes of log retained only because they are not archived yet",
+            )?,
             archive_away_seconds: gauge(
                 "archive_away_seconds",
                 "How long the archive has been unusable from this node; 0 if it is usable",

@@ -180,7 +180,9 @@ impl Volume {
         let last = self.shared.log.last();
         match tokio::time::timeout(Duration::from_secs(5), self.settled(last)).await {
             Ok(Ok(())) => {}
-            Ok(Err(error)) => tracing::warn!(%error, "closed the volume although some log could not be made durable"),
+            Ok(Err(error)) => {
+                tracing::warn!(%error, "closed the volume although some log could not be made durable")
+            }
             Err(_) => tracing::warn!(%last, vdl = %self.vdl(), "closed before everything was durable"),
         }
         let (reply, done) = oneshot::channel();

@@ -46,8 +46,7 @@ static USED: LazyLock<Gauge> = LazyLock::new(|| {
 });
 
 static STEPS: LazyLock<IntCounterVec> = LazyLock::new(|| {
-    let help =
-        "Autoscaling steps, by resource and direction";
+    let help = "Autoscaling steps, by resource and direction";
     let steps = register_int_counter_vec!("sextant_engine_capacity_steps_total", help, &["what", "to"])
         .expect("registered once");
     for what in [What::Cache, What::Processors] {

@@ -410,6 +410,8 @@ async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
 fn chance<const N: usize>() -> SqlResult<[u8; N]> {
     let mut bytes = [0; N];
     let filled = getrandom::fill(&mut bytes);
-    filled.map_err(|error| SqlError::internal(format!("could not get random numbers from the operating system: {error}")))?;
+    filled.map_err(|error| {
+        SqlError::internal(format!("could not get random numbers from the operating system: {error}"))
+    })?;
     Ok(bytes)
 }

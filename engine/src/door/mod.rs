@@ -181,7 +181,9 @@ impl Door {
                     self.trail.read_again("rules read again", Ok(path.display().to_string()));
                 }
                 Err(error) => {
-                    tracing::error!("could not reload the authentication rules; keeping the previous rules: {error}");
+                    tracing::error!(
+                        "could not reload the authentication rules; keeping the previous rules: {error}"
+                    );
                     self.trail.read_again("rules read again", Err(&error));
                 }
             }

@@ -346,7 +346,10 @@ impl Life<'_> {
                         }
                         if order.last() != said.vdl {
                             let end = order.last();
-                            return Ok(Some(format!("the log between {end} and {} was not received", said.vdl)));
+                            return Ok(Some(format!(
+                                "the log between {end} and {} was not received",
+                                said.vdl
+                            )));
                         }
                     }
                     ToReplica::Durable(_)

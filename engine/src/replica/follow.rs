@@ -411,7 +411,9 @@ impl Work {
     ) -> Result<(), String> {
         let open = async {
             let durable = heard.wait_for(|vdl| *vdl >= begins).await;
-            durable.map_err(|_| "lost the connection to the writer before the replica could serve reads".to_owned())?;
+            durable.map_err(|_| {
+                "lost the connection to the writer before the replica could serve reads".to_owned()
+            })?;
             let at = self.store.applied();
             let opened = Database::follow(Arc::clone(&self.pool), self.config.temp_dir.clone(), at).await;
             let database = opened.map_err(|error| error.to_string())?;

@@ -191,7 +191,8 @@ impl Replication for Source {
                     let address = writer.lock().clone();
                     let asked = ask_newest(&address).await;
                     asked.map_err(|why| {
-                        let message = format!("could not get the latest commit position from the other region: {why}");
+                        let message =
+                            format!("could not get the latest commit position from the other region: {why}");
                         SqlError::new(codes::CONNECTION_FAILURE, message)
                     })
                 }

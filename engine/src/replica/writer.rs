@@ -76,10 +76,9 @@ impl Writer {
 /// Asks the engine at the HTTP `address` for the LSN that covers all acknowledged commits.
 pub(super) async fn ask_newest(address: &str) -> Result<Lsn, String> {
     let said = http_get::json(address, "/newest", PATIENCE).await?;
-    said["newest"]
-        .as_u64()
-        .map(Lsn)
-        .ok_or_else(|| said["error"].as_str().unwrap_or("its version does not support this request").to_owned())
+    said["newest"].as_u64().map(Lsn).ok_or_else(|| {
+        said["error"].as_str().unwrap_or("its version does not support this request").to_owned()
+    })
 }
 
 impl Replication for Writer {

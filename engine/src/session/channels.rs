@@ -234,8 +234,9 @@ impl Channels for Mailbox {
 }
 
 fn full() -> SqlError {
-    SqlError::new(sqlstate::PROGRAM_LIMIT, "too many notifications in the NOTIFY queue")
-        .hint("A listening session is not reading its notifications or is in a long transaction. End that session.")
+    SqlError::new(sqlstate::PROGRAM_LIMIT, "too many notifications in the NOTIFY queue").hint(
+        "A listening session is not reading its notifications or is in a long transaction. End that session.",
+    )
 }
 
 impl Hub {

@@ -98,9 +98,8 @@ pub(crate) static ROWS: LazyLock<IntCounter> =
     LazyLock::new(|| counter("sextant_sql_rows_sent_total", "Rows sent to clients"));
 
 /// Hits in the sessions' plan caches.
-pub(crate) static PLANS_REUSED: LazyLock<IntCounter> = LazyLock::new(|| {
-    counter("sextant_sql_plans_reused_total", "Statements that reused a cached plan")
-});
+pub(crate) static PLANS_REUSED: LazyLock<IntCounter> =
+    LazyLock::new(|| counter("sextant_sql_plans_reused_total", "Statements that reused a cached plan"));
 
 /// The number of statements planned.
 pub(crate) static PLANS_MADE: LazyLock<IntCounter> =

@@ -38,11 +38,8 @@ const AT_ONCE: usize = 4;
 const TOGETHER: usize = 32;
 
 static READ: LazyLock<IntCounter> = LazyLock::new(|| {
-    register_int_counter!(
-        "sextant_cache_warmed_pages_total",
-        "Pages read to prewarm the cache after a start"
-    )
-    .expect("registered once")
+    register_int_counter!("sextant_cache_warmed_pages_total", "Pages read to prewarm the cache after a start")
+        .expect("registered once")
 });
 
 static SECONDS: LazyLock<Gauge> = LazyLock::new(|| {

@@ -6,14 +6,10 @@
 pub enum ArchiveError {
     /// An object with this name already exists.
     #[error("{object} exists already in the archive")]
-    Exists {
-        object: String,
-    },
+    Exists { object: String },
     /// The object does not exist.
     #[error("{object} is not in the archive")]
-    Missing {
-        object: String,
-    },
+    Missing { object: String },
     /// The object ends before the end of the requested byte range.
     #[error("{object} is cut short: it ends before byte {end}")]
     Short {

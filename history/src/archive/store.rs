@@ -109,8 +109,7 @@ impl StoredArchive {
         let url = match Url::parse(address) {
             Ok(url) if url.scheme() != "file" => url,
             Ok(url) => {
-                let folder =
-                    url.to_file_path().map_err(|()| bad("it is not a local path".to_owned()))?;
+                let folder = url.to_file_path().map_err(|()| bad("it is not a local path".to_owned()))?;
                 return StoredArchive::folder(&folder);
             }
             Err(url::ParseError::RelativeUrlWithoutBase) => {

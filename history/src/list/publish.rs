@@ -22,10 +22,7 @@ pub enum DocumentError {
     Archive(#[from] ArchiveError),
     /// The document is invalid.
     #[error("{object} {fault}")]
-    Document {
-        object: String,
-        fault: DocumentFault,
-    },
+    Document { object: String, fault: DocumentFault },
 }
 
 impl DocumentError {

@@ -31,7 +31,9 @@ pub enum PastError {
         first: Lsn,
     },
     /// Log that the page may need was never archived, or its runs have been deleted.
-    #[error("{page:?} as of {point:?} cannot be reconstructed: the archive lacks the log from {from:?} to {to:?}")]
+    #[error(
+        "{page:?} as of {point:?} cannot be reconstructed: the archive lacks the log from {from:?} to {to:?}"
+    )]
     Gap {
         page: PageId,
         /// The requested LSN.

@@ -64,10 +64,7 @@ impl RunFault {
 pub enum WriteError {
     /// An entry is a duplicate, or is out of order by page and LSN.
     #[error("entry {lsn:?} of {page:?} comes after a later one, or twice")]
-    Order {
-        page: PageId,
-        lsn: Lsn,
-    },
+    Order { page: PageId, lsn: Lsn },
     /// A record lies outside the run's LSN range.
     #[error("record {lsn:?} of {page:?} is not in ({from:?}, {to:?}]")]
     Outside {
@@ -102,18 +99,10 @@ pub enum WriteError {
     },
     /// A record entry cannot be decoded.
     #[error("record {lsn:?} of {page:?}: {source}")]
-    Record {
-        page: PageId,
-        lsn: Lsn,
-        source: DecodeError,
-    },
+    Record { page: PageId, lsn: Lsn, source: DecodeError },
     /// An image entry is not a valid checksummed page.
     #[error("image {lsn:?} of {page:?}: {source}")]
-    Image {
-        page: PageId,
-        lsn: Lsn,
-        source: PageError,
-    },
+    Image { page: PageId, lsn: Lsn, source: PageError },
     /// The run's index tables would be larger than a reader accepts.
     #[error("the run's tables would have {bytes} bytes, over the limit of {limit}: make it smaller")]
     TooLarge {

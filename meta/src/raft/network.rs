@@ -215,7 +215,10 @@ impl Peer {
         if self.connection.is_none() {
             let addresses = self.directory.addresses(self.to, Some(&self.noted));
             let Some(addr) = addresses.get(self.failures % addresses.len().max(1)).copied() else {
-                return Err(Failure::Unreachable(format!("\"{}\" is not a valid member address", self.noted)));
+                return Err(Failure::Unreachable(format!(
+                    "\"{}\" is not a valid member address",
+                    self.noted
+                )));
             };
             self.connection = Some(Connection::Opening(tokio::spawn(async move {
                 let stream = inside::connect_within(addr, STALLED).await;

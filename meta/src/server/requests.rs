@@ -218,7 +218,9 @@ impl Member {
                 group.read_barrier().await?;
                 Ok(Reply::AuditTrail(self.store.read(|state| state.audit.records())))
             }
-            Request::By { .. } => Err(MetaError::refused("a request on behalf of an operator cannot be nested")),
+            Request::By { .. } => {
+                Err(MetaError::refused("a request on behalf of an operator cannot be nested"))
+            }
         }
     }
 

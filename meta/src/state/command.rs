@@ -173,13 +173,9 @@ pub enum Command {
         changes: Vec<Change>,
     },
     /// Appends records to the audit trail. Only the metadata members need to support this command.
-    Audit {
-        records: Vec<AuditRecord>,
-    },
+    Audit { records: Vec<AuditRecord> },
     /// Records that a storage node encrypts everything that it writes.
-    NodeEncrypts {
-        node: NodeId,
-    },
+    NodeEncrypts { node: NodeId },
     /// Like [`Command::CreateVolume`], but places the volume on nodes that encrypt.
     CreateEncrypted {
         /// The volume's unique name.
@@ -192,9 +188,7 @@ pub enum Command {
         alive: BTreeSet<NodeId>,
     },
     /// Restricts a volume to nodes that encrypt. All of its segments must already be on such nodes.
-    EncryptVolume {
-        volume: VolumeId,
-    },
+    EncryptVolume { volume: VolumeId },
     /// Like [`Command::CreateVolume`], but the volume starts as a copy of `origin`.
     CreateBranch {
         /// The branch's unique name.
@@ -234,10 +228,7 @@ pub enum Command {
         encrypted: bool,
     },
     /// Changes a volume's cross-region replication state.
-    Region {
-        volume: VolumeId,
-        change: RegionChange,
-    },
+    Region { volume: VolumeId, change: RegionChange },
     /// Swaps the names of two volumes and fences their writers, if both epochs are still current.
     ExchangeNames {
         /// The first volume, and its epoch when the decision was made.
@@ -252,9 +243,7 @@ pub enum Command {
         drains: bool,
     },
     /// Removes a storage node that holds no segments. Only the metadata members need to support this command.
-    RemoveNode {
-        node: NodeId,
-    },
+    RemoveNode { node: NodeId },
     /// Starts adding a member to the metadata group. Only the metadata members need to support this and the other membership
     /// commands.
     AddMember {

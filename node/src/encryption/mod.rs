@@ -31,10 +31,7 @@ pub enum KeyError {
     #[error(
         "cannot read the encryption key in {path}: {source}. Data that it protects stays unreadable until it is back"
     )]
-    File {
-        path: PathBuf,
-        source: io::Error,
-    },
+    File { path: PathBuf, source: io::Error },
     /// The master key command failed.
     #[error(
         "the command for the encryption key {what}. Its output is not shown, for it may hold the key: run it by hand to see what \
@@ -57,25 +54,19 @@ pub enum KeyError {
         "the encryption key given is not the one that protects the data in {dir}. The data is whole, but only the right key makes it \
          readable: give that one. If it is lost for good, give this process an empty folder; the other copies have the data"
     )]
-    Wrong {
-        dir: PathBuf,
-    },
+    Wrong { dir: PathBuf },
     /// The folder is encrypted, but no key was configured.
     #[error(
         "the data in {dir} is encrypted, and no key was given. It is whole: name its key with encryption_key_file or \
          encryption_key_command"
     )]
-    Missing {
-        dir: PathBuf,
-    },
+    Missing { dir: PathBuf },
     /// A key was configured, but the folder holds unencrypted data.
     #[error(
         "an encryption key was given, but the data in {dir} was written without one, and stays as it is. A folder is encrypted from \
          its beginning or not at all: give this process an empty one, which the other copies fill, or no key"
     )]
-    Plain {
-        dir: PathBuf,
-    },
+    Plain { dir: PathBuf },
     /// The file with the wrapped keys is unusable.
     #[error(
         "{path} is damaged: {what}. Without it the data beside it cannot be read: bring it back from a copy"
@@ -87,10 +78,7 @@ pub enum KeyError {
     },
     /// An I/O error.
     #[error("cannot use {path}: {source}")]
-    Io {
-        path: PathBuf,
-        source: io::Error,
-    },
+    Io { path: PathBuf, source: io::Error },
 }
 
 /// Returns a data folder's keys, or `None` if it is unencrypted. Generates keys if the folder has no data yet (`is_new`) and a

@@ -107,8 +107,7 @@ impl Keys {
 pub(super) fn gauge() -> Option<&'static IntGauge> {
     static GAUGE: OnceLock<Option<IntGauge>> = OnceLock::new();
     let register = || {
-        let help =
-            "Unix time at which this process's cluster certificate expires; 0 without one";
+        let help = "Unix time at which this process's cluster certificate expires; 0 without one";
         let gauge = IntGauge::new("sextant_cluster_certificate_end_seconds", help).ok()?;
         prometheus::register(Box::new(gauge.clone())).ok()?;
         Some(gauge)

@@ -232,7 +232,9 @@ impl Inside {
                 keys.show_end();
                 *self.keys.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(keys);
             }
-            Err(error) => tracing::error!("could not reload the cluster certificate; keeping the previous one: {error}"),
+            Err(error) => {
+                tracing::error!("could not reload the cluster certificate; keeping the previous one: {error}")
+            }
         }
         now
     }

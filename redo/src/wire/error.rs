@@ -25,9 +25,7 @@ pub enum SegmentError {
     },
     /// The node has no such segment. Nothing was written.
     #[error("no segment {segment:?} on this node")]
-    UnknownSegment {
-        segment: SegmentId,
-    },
+    UnknownSegment { segment: SegmentId },
     /// The segment lacks log below the read point. Try another copy.
     #[error("segment is complete to {scl} only; ask another copy")]
     NotComplete {

@@ -32,10 +32,7 @@ pub struct SegmentState {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reply {
     /// The node accepts the connection and identifies itself.
-    Hello {
-        cluster: ClusterId,
-        node: NodeId,
-    },
+    Hello { cluster: ClusterId, node: NodeId },
     /// Everything up to the SCL is durable on this segment.
     Appended {
         segment: SegmentId,

@@ -192,9 +192,7 @@ pub enum Request {
     /// Asks the copy to archive its log now instead of waiting for a full object, if it is the copy responsible for archiving. It
     /// changes nothing else and needs no epoch. Requires [`crate::Feature::Branches`]. Reply: `State`, immediately; progress must
     /// be read from the archive itself.
-    Archive {
-        segment: SegmentId,
-    },
+    Archive { segment: SegmentId },
 }
 
 const HELLO: u8 = 1;

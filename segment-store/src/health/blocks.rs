@@ -40,7 +40,8 @@ pub(super) async fn rebuild_block(
 }
 
 async fn rebuild_from_peers(health: &Rc<Health>, segment: SegmentId, lost: MapBlock) -> Result<(), Failed> {
-    let mut failed = Failed::Own(SegmentError::Damaged { what: "no peer is available to repair from".into() });
+    let mut failed =
+        Failed::Own(SegmentError::Damaged { what: "no peer is available to repair from".into() });
     for peer in health.full_in_turn(segment) {
         let mut images = Vec::new();
         let got = fetch_images(health, segment, lost, peer, &mut images).await;

@@ -222,7 +222,8 @@ impl Health {
         peers: Vec<NodeId>,
         attempt: impl AsyncFn(NodeId) -> Result<(), Failed>,
     ) -> Result<NodeId, Failed> {
-        let mut failed = Failed::Own(SegmentError::Damaged { what: "no peer is available to repair from".into() });
+        let mut failed =
+            Failed::Own(SegmentError::Damaged { what: "no peer is available to repair from".into() });
         for peer in peers {
             match attempt(peer).await {
                 Ok(()) => return Ok(peer),

@@ -227,9 +227,8 @@ impl Keeper {
                         self.report().set_lost(self.now(), loss);
                         Vec::new()
                     }
-                    rebuilt => rebuilt.inspect(
-                        |_| tracing::warn!(segment = ?id, "{why}; it was rebuilt from the log"),
-                    )?,
+                    rebuilt => rebuilt
+                        .inspect(|_| tracing::warn!(segment = ?id, "{why}; it was rebuilt from the log"))?,
                 };
                 METRICS.archive_lost_runs.inc();
                 repairs.push((run, rebuilt));

@@ -133,7 +133,9 @@ pub(crate) async fn idle_until(
     match followed.await {
         Ok(newest) => points.extend(newest),
         // A problem with another group must not stop this group from being archived.
-        Err(error) => tracing::warn!(%group, %error, "cannot determine the LSN up to which the whole volume is archived"),
+        Err(error) => {
+            tracing::warn!(%group, %error, "cannot determine the LSN up to which the whole volume is archived")
+        }
     }
     Ok(points.into_iter().filter(|point| list.archived < *point && *point < lost).max())
 }

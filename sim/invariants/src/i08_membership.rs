@@ -111,7 +111,9 @@ pub fn step_is_sound(before: &Membership, now: &Membership) -> Checked {
     }
     let apart = apart((before, &before.quorums.write), (now, &now.quorums.write));
     check("I8", apart.is_none(), || {
-        format!("write quorums before and after a membership change do not intersect: {apart:?} of {before:?} and {now:?}")
+        format!(
+            "write quorums before and after a membership change do not intersect: {apart:?} of {before:?} and {now:?}"
+        )
     })
 }
 

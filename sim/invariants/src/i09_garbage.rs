@@ -13,7 +13,9 @@ pub fn refusal_passes(read_point: Lsn, floor: Lsn, error: &SegmentError) -> Chec
     let too_old = matches!(error, SegmentError::ReadPointTooOld { .. }) && read_point >= floor;
     let for_good = too_old || matches!(error, SegmentError::BadRequest { .. });
     check("I9", !for_good, || {
-        format!("a read at {read_point} was permanently rejected, although the minimum read point is {floor}: {error}")
+        format!(
+            "a read at {read_point} was permanently rejected, although the minimum read point is {floor}: {error}"
+        )
     })
 }
 

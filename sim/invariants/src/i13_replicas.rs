@@ -26,9 +26,13 @@ pub fn cached_page_is_its_log(
 
 /// Checks that the `vdl` that a writer sent to a replica is a consistency point and not below `before`, the previous one.
 pub fn told_what_is_durable(model: &Model, writer: VolumeEpoch, before: Lsn, vdl: Lsn) -> Checked {
-    check("I13", vdl >= before, || format!("a replica of {writer:?} received VDL {before}, and then the lower VDL {vdl}"))?;
+    check("I13", vdl >= before, || {
+        format!("a replica of {writer:?} received VDL {before}, and then the lower VDL {vdl}")
+    })?;
     check("I13", model.is_consistency_point(vdl, writer), || {
-        format!("a replica of {writer:?} received VDL {vdl}, inside a mini-transaction or in a truncated range")
+        format!(
+            "a replica of {writer:?} received VDL {vdl}, inside a mini-transaction or in a truncated range"
+        )
     })
 }
 

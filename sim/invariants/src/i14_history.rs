@@ -36,6 +36,8 @@ pub fn point_is_there(id: PageId, point: Lsn, error: Option<&dyn std::fmt::Displ
 /// Checks that an archiver whose previous list lost to list `newest` continues from there: its next list `number` must be higher.
 pub fn keeper_goes_on_from_the_newest(number: u64, newest: u64) -> Checked {
     check("I14", number > newest, || {
-        format!("an archiver writes list {number}, although list {newest} already existed at its previous attempt")
+        format!(
+            "an archiver writes list {number}, although list {newest} already existed at its previous attempt"
+        )
     })
 }

@@ -361,7 +361,10 @@ impl World {
                 return Ok(());
             }
         }
-        Err(Violation { invariant: "I11", what: "the event queue is empty before the run has finished".into() })
+        Err(Violation {
+            invariant: "I11",
+            what: "the event queue is empty before the run has finished".into(),
+        })
     }
 
     /// Whether the event's target process is paused.

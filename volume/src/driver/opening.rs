@@ -74,7 +74,9 @@ impl Driver {
             }
             match recovery.stuck() {
                 true if *stuck_since.get_or_insert(now) + STUCK < now => {
-                    tracing::warn!("the only segment that has a needed log record is unreachable; restarting recovery");
+                    tracing::warn!(
+                        "the only segment that has a needed log record is unreachable; restarting recovery"
+                    );
                     return Ok(Attempt::Again);
                 }
                 true => {}
@@ -190,9 +192,10 @@ impl Driver {
             Reply::Chain { links, complete } if complete || !links.is_empty() => {
                 Ok(Event::Chain { from, after, links, complete })
             }
-            other => {
-                Err(CallError::Unexpected(format!("expected more links of the record chain, but got a reply of kind {}", other.kind())))
-            }
+            other => Err(CallError::Unexpected(format!(
+                "expected more links of the record chain, but got a reply of kind {}",
+                other.kind()
+            ))),
         }
     }
 }

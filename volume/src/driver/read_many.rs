@@ -60,7 +60,11 @@ impl Driver {
                 unwritten.for_each(|result| *result = PageResult::Failed);
             }
             Some(_) => {}
-            None => tracing::debug!(pages = count, last = failure.last, "multi-page read failed; falling back to single-page reads"),
+            None => tracing::debug!(
+                pages = count,
+                last = failure.last,
+                "multi-page read failed; falling back to single-page reads"
+            ),
         }
         came
     }

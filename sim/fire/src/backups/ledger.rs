@@ -22,9 +22,7 @@ impl Rows {
         let extra: Vec<_> =
             found.difference(&self.acknowledged).filter(|row| !self.unknown.contains(row)).collect();
         let is_wrong = !missing.is_empty() || !extra.is_empty();
-        is_wrong.then(|| {
-            format!("missing acknowledged rows: {missing:?}; unexpected rows: {extra:?}")
-        })
+        is_wrong.then(|| format!("missing acknowledged rows: {missing:?}; unexpected rows: {extra:?}"))
     }
 }
 
