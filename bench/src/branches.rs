@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::peer::{EngineBeside, Peer, SextantCluster};
+use crate::peer::{ExtraEngine, Peer, SextantCluster};
 use crate::rounds::{Series, paired_ratio};
 use crate::table::Table;
 use crate::workload::Workload;
@@ -39,7 +39,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
                 return Err(BenchError::Peer(format!("sextant {verb} ended with {ended}")));
             }
             answered.values.push(began.elapsed().as_secs_f64() * 1e3);
-            let engine = cluster.engine_beside(sextant, &name)?;
+            let engine = cluster.start_extra_engine(sextant, &name)?;
             first_row(&engine)?;
             rows.values.push(began.elapsed().as_secs_f64() * 1e3);
             selects.values.push(reads.run(&engine.target(), seconds)?.tps);
@@ -60,7 +60,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
 }
 
 /// Waits until the new volume's engine returns a row by primary key.
-fn first_row(engine: &EngineBeside) -> Result<(), BenchError> {
+fn first_row(engine: &ExtraEngine) -> Result<(), BenchError> {
     let began = Instant::now();
     let target = engine.target();
     sql::block_on(async {

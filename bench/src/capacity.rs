@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
-use crate::peer::{EngineBeside, Peer, SextantCluster, free_ports};
+use crate::peer::{ExtraEngine, Peer, SextantCluster, free_ports};
 use crate::process::{self, TICKS};
 use crate::rounds::{Series, paired_ratio};
 use crate::table::Table;
@@ -41,15 +41,15 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
 }
 
 /// An engine's average memory and CPU use during a measurement.
-struct Took {
+struct ResourceUsage {
     mib: f64,
     processors: f64,
 }
 
 /// Runs `work` and samples the resource use of `engine` meanwhile.
-fn watched<T>(engine: &EngineBeside, work: impl FnOnce() -> T) -> (T, Took) {
+fn watched<T>(engine: &ExtraEngine, work: impl FnOnce() -> T) -> (T, ResourceUsage) {
     let (pid, is_over) = (engine.pid(), AtomicBool::new(false));
-    let used = || process::of(pid).map_or(0.0, |stat| stat.own / TICKS);
+    let used = || process::read_stat(pid).map_or(0.0, |stat| stat.own / TICKS);
     let (began, before) = (Instant::now(), used());
     std::thread::scope(|scope| {
         let memory = scope.spawn(|| {
@@ -63,7 +63,7 @@ fn watched<T>(engine: &EngineBeside, work: impl FnOnce() -> T) -> (T, Took) {
         let done = work();
         is_over.store(true, Relaxed);
         let processors = (used() - before) / began.elapsed().as_secs_f64();
-        (done, Took { mib: memory.join().unwrap_or_default(), processors })
+        (done, ResourceUsage { mib: memory.join().unwrap_or_default(), processors })
     })
 }
 
@@ -73,7 +73,7 @@ fn follow(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> 
     let ports = free_ports(4)?;
     let start = |at: u16, volume: &str, options: &[&str]| {
         let options = [options, &["--cache-list", ""]].concat();
-        on.0.engine_at([ports + at, ports + at + 1], on.1, volume, &options)
+        on.0.start_engine_on_ports([ports + at, ports + at + 1], on.1, volume, &options)
     };
     let engines = [start(0, "fixed", &FIXED)?, start(2, "follows", &FOLLOWS)?];
     let many = Pgbench::new(Script::TpcB, args)?;
@@ -99,7 +99,7 @@ fn follow(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> 
             took[side].push(used);
         }
     }
-    let mean = |side: usize, of: fn(&Took) -> f64| {
+    let mean = |side: usize, of: fn(&ResourceUsage) -> f64| {
         took[side].iter().map(of).sum::<f64>() / took[side].len().max(1) as f64
     };
     for (side, name) in ["fixed", "follows"].into_iter().enumerate() {
@@ -120,8 +120,12 @@ fn follow(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> 
 fn resume(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> Result<(), BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 5 } else { 100 }).max(1);
     let ports = free_ports(2)?;
-    let engine =
-        on.0.engine_at([ports, ports + 1], on.1, "resumed", &[&RESTS[..], &["--cache-list", ""]].concat())?;
+    let engine = on.0.start_engine_on_ports(
+        [ports, ports + 1],
+        on.1,
+        "resumed",
+        &[&RESTS[..], &["--cache-list", ""]].concat(),
+    )?;
     engine.wait_for("writer", PATIENCE)?;
     let mut times = Vec::new();
     for _ in 0..rounds {
@@ -146,7 +150,7 @@ fn rest(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> Re
     for at in 0..count {
         let [port, http] = [ports + 2 * at, ports + 2 * at + 1];
         let options = [&RESTS[..], &["--cache-list", ""]].concat();
-        engines.push(on.0.engine_at([port, http], on.1, &format!("resting{at}"), &options)?);
+        engines.push(on.0.start_engine_on_ports([port, http], on.1, &format!("resting{at}"), &options)?);
         if let Some(engine) = engines.len().checked_sub(AT_ONCE).and_then(|at| engines.get(at)) {
             engine.wait_for("paused", PATIENCE)?;
         }
@@ -155,7 +159,7 @@ fn rest(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> Re
     let used = || {
         engines
             .iter()
-            .filter_map(|engine| process::of(engine.pid()))
+            .filter_map(|engine| process::read_stat(engine.pid()))
             .map(|stat| stat.own / TICKS)
             .sum::<f64>()
     };
@@ -175,7 +179,7 @@ fn rest(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> Re
     first.map(drop)
 }
 
-fn select(engine: &EngineBeside) -> Result<(), BenchError> {
+fn select(engine: &ExtraEngine) -> Result<(), BenchError> {
     sql::block_on(async {
         let what = "a paused engine did not answer after resuming";
         let client = sql::connect(&engine.target()).await.map_err(sql::failed(what))?;

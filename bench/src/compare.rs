@@ -31,7 +31,7 @@ pub fn run(
     eprintln!("starting Sextant and its peers ...");
     let mut peers: Vec<Box<dyn Peer>> = vec![Box::new(SextantCluster::start(sextant, args.segments)?)];
     match &args.before {
-        Some(before) => peers.push(Box::new(SextantCluster::start(before, args.segments)?.called(BEFORE))),
+        Some(before) => peers.push(Box::new(SextantCluster::start(before, args.segments)?.with_name(BEFORE))),
         None => {
             peers.push(Box::new(Postgres::start(Replication::Quorum)?));
             peers.push(Box::new(Postgres::start(Replication::Alone)?));

@@ -10,7 +10,7 @@ use crate::{BenchArgs, BenchError};
 /// I/O sizes: a page, a log group write with few clients, a log group write with many clients, and a chunk of a bulk copy.
 const SIZES: [(usize, &str); 4] = [(8 << 10, "8k"), (64 << 10, "64k"), (256 << 10, "256k"), (1 << 20, "1m")];
 const ROUNDS: usize = 9;
-const WAYS: [Way; 2] = [encrypt, decrypt];
+const WAYS: [CipherOperation; 2] = [encrypt, decrypt];
 
 pub(crate) fn run(args: &BenchArgs) -> Result<Table, BenchError> {
     let time = Duration::from_millis(if args.quick { 20 } else { 200 });
@@ -40,7 +40,7 @@ pub(crate) fn run(args: &BenchArgs) -> Result<Table, BenchError> {
     Ok(table)
 }
 
-type Way = fn(&mut BlockCipher, FileTweak, &[u8], &mut [u8]) -> std::io::Result<()>;
+type CipherOperation = fn(&mut BlockCipher, FileTweak, &[u8], &mut [u8]) -> std::io::Result<()>;
 
 fn encrypt(
     cipher: &mut BlockCipher,

@@ -24,8 +24,9 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Report, BenchError
     let mut script = NamedTempFile::new().map_err(what())?;
     script.write_all(INSERT.as_bytes()).map_err(what())?;
     let load = Inserts { pgbench: Pgbench::new(Script::TpcB, args)?, clients: args.clients, script };
-    let small = SextantCluster::with_groups_of(sextant, args.segments, PAGES)?.called("groups of 8 MiB");
-    let large = SextantCluster::start(sextant, args.segments)?.called("one group");
+    let small =
+        SextantCluster::with_pages_per_group(sextant, args.segments, PAGES)?.with_name("groups of 8 MiB");
+    let large = SextantCluster::start(sextant, args.segments)?.with_name("one group");
     let mut sides = Vec::from([&small as &dyn Peer, &large].map(|peer| (peer, Side::of(peer))));
     sides.iter().try_for_each(|(peer, _)| load.load(&peer.target()))?;
     let before = small.groups()?;

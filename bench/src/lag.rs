@@ -49,7 +49,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
 /// Returns the current writer and one replica. The writer need not be the first engine, which can lose its lease when many engines
 /// start on few CPUs.
 fn pair(cluster: &SextantCluster) -> Result<[Target; 2], BenchError> {
-    let writer = cluster.settled(START_LIMIT)?;
+    let writer = cluster.wait_for_writer(START_LIMIT)?;
     let replica = cluster.engines()?.into_iter().find(|engine| engine.pid != writer.pid);
     let replica = replica.ok_or_else(|| BenchError::Peer("the cluster has no replica".into()))?;
     Ok([writer.target, replica.target])
@@ -107,7 +107,7 @@ fn cost(args: &BenchArgs, load: &Pgbench, sextant: &Path, table: &mut Table) -> 
     let (rounds, seconds) = args.rounds();
     let alone = SextantCluster::start(sextant, args.segments)?;
     let followed = SextantCluster::with_replicas(sextant, args.segments, 1)?;
-    let sides = [alone.settled(START_LIMIT)?, followed.settled(START_LIMIT)?];
+    let sides = [alone.wait_for_writer(START_LIMIT)?, followed.wait_for_writer(START_LIMIT)?];
     let mut highest = f64::MAX;
     for engine in &sides {
         load.load(&engine.target)?;

@@ -35,7 +35,7 @@ enum Rows {
 
 /// The command that a step times: COPY of generated rows, or an SQL statement.
 #[derive(Clone, Copy)]
-enum Way {
+enum LoadMethod {
     Copy(Rows),
     Statement(&'static str),
 }
@@ -50,7 +50,7 @@ struct Step {
     columns: &'static str,
     /// A column that gets a secondary index.
     indexed: Option<&'static str>,
-    way: Way,
+    way: LoadMethod,
 }
 
 /// The order matters: some steps use the table that the previous step filled.
@@ -61,7 +61,7 @@ const STEPS: [Step; 6] = [
         before: &[],
         columns: ACCOUNTS,
         indexed: None,
-        way: Way::Copy(Rows::Accounts),
+        way: LoadMethod::Copy(Rows::Accounts),
     },
     Step {
         name: "load_add_key",
@@ -69,7 +69,7 @@ const STEPS: [Step; 6] = [
         before: &[],
         columns: "",
         indexed: None,
-        way: Way::Statement("alter table loaded add primary key (aid)"),
+        way: LoadMethod::Statement("alter table loaded add primary key (aid)"),
     },
     Step {
         name: "load",
@@ -77,7 +77,7 @@ const STEPS: [Step; 6] = [
         before: &[],
         columns: KEYED,
         indexed: None,
-        way: Way::Copy(Rows::Accounts),
+        way: LoadMethod::Copy(Rows::Accounts),
     },
     Step {
         name: "load_select",
@@ -85,7 +85,7 @@ const STEPS: [Step; 6] = [
         before: &["drop table if exists source", "alter table loaded rename to source"],
         columns: KEYED,
         indexed: None,
-        way: Way::Statement("insert into loaded select * from source"),
+        way: LoadMethod::Statement("insert into loaded select * from source"),
     },
     Step {
         name: "load_text",
@@ -93,7 +93,7 @@ const STEPS: [Step; 6] = [
         before: &["drop table source"],
         columns: KEYED,
         indexed: None,
-        way: Way::Copy(Rows::Text),
+        way: LoadMethod::Copy(Rows::Text),
     },
     Step {
         name: "load_random",
@@ -101,7 +101,7 @@ const STEPS: [Step; 6] = [
         before: &[],
         columns: KEYED,
         indexed: Some("abalance"),
-        way: Way::Copy(Rows::Text),
+        way: LoadMethod::Copy(Rows::Text),
     },
 ];
 
@@ -163,8 +163,8 @@ fn measure(step: &Step, side: &dyn Peer, rows: i64, times: &mut Times) -> Result
         prepare(&client, step).await.map_err(what())?;
         let (before, began): (Seconds, Instant) = (cpu::used(&processes), Instant::now());
         match step.way {
-            Way::Copy(kind) => copy(&client, kind, rows).await.map_err(what())?,
-            Way::Statement(text) => client.batch_execute(text).await.map_err(what())?,
+            LoadMethod::Copy(kind) => copy(&client, kind, rows).await.map_err(what())?,
+            LoadMethod::Statement(text) => client.batch_execute(text).await.map_err(what())?,
         }
         times.wall.values.push(began.elapsed().as_secs_f64());
         let used = cpu::between(&before, &cpu::used(&processes));

@@ -16,7 +16,7 @@ use crate::{BenchArgs, BenchError};
 const WARM_UP_S: u32 = 3;
 
 /// A cluster feature whose overhead is measured, with the names used to report it.
-pub(crate) struct Choice {
+pub(crate) struct ClusterFeature {
     name: &'static str,
     title: &'static str,
     /// Labels of the clusters without and with the feature.
@@ -25,7 +25,7 @@ pub(crate) struct Choice {
 }
 
 /// TLS between the processes of a cluster, and to its clients.
-pub(crate) const TLS: Choice = Choice {
+pub(crate) const TLS: ClusterFeature = ClusterFeature {
     name: "tls",
     title: "TLS inside and outside",
     words: ["plain", "TLS"],
@@ -33,14 +33,14 @@ pub(crate) const TLS: Choice = Choice {
 };
 
 /// Continuous backup: storage nodes write the volume's log and pages to an archive.
-pub(crate) const BACKUP: Choice = Choice {
+pub(crate) const BACKUP: ClusterFeature = ClusterFeature {
     name: "backup",
     title: "Continuous backup",
     words: ["without", "with backup"],
     with: SextantCluster::with_archive,
 };
 
-pub(crate) fn run(choice: &Choice, args: &BenchArgs, sextant: &Path) -> Result<Report, BenchError> {
+pub(crate) fn run(choice: &ClusterFeature, args: &BenchArgs, sextant: &Path) -> Result<Report, BenchError> {
     let (rounds, seconds) = args.rounds();
     let load = Pgbench::new(Script::TpcB, args)?;
     let [plain, with] = choice.words;

@@ -25,11 +25,11 @@ pub(crate) struct Stat {
 pub(crate) fn all() -> Vec<Stat> {
     let Ok(folder) = fs::read_dir("/proc") else { return Vec::new() };
     let pids = folder.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<u32>().ok());
-    pids.filter_map(of).collect()
+    pids.filter_map(read_stat).collect()
 }
 
 /// Returns the statistics of `pid`, or `None` if the process does not exist.
-pub(crate) fn of(pid: u32) -> Option<Stat> {
+pub(crate) fn read_stat(pid: u32) -> Option<Stat> {
     parse(pid, &fs::read_to_string(format!("/proc/{pid}/stat")).ok()?)
 }
 
@@ -43,7 +43,7 @@ pub(crate) fn private_bytes(pid: u32) -> Option<u64> {
 
 /// Returns the time since the process started, with a resolution of 10 ms.
 pub(crate) fn age(pid: u32) -> Option<Duration> {
-    let stat = of(pid).filter(|stat| stat.alive)?;
+    let stat = read_stat(pid).filter(|stat| stat.alive)?;
     let uptime: f64 = fs::read_to_string("/proc/uptime").ok()?.split_whitespace().next()?.parse().ok()?;
     Some(Duration::from_secs_f64((uptime - stat.started / TICKS).max(0.0)))
 }

@@ -6,7 +6,7 @@ use clap::{Args, ValueEnum};
 use serde::Serialize;
 use sextant_meta::{AuditClass, AuditRecord, MetaClient};
 
-use crate::events::{second, time};
+use crate::events::{time, truncate_to_seconds};
 use crate::status::StatusError;
 use crate::table::{Table, or_dash};
 use crate::target::Ask;
@@ -100,7 +100,7 @@ impl Display for Shows {
             };
             let times = if record.times > 1 { format!(" ({} times)", record.times) } else { String::new() };
             table.row([
-                second(at),
+                truncate_to_seconds(at),
                 record.class.name().to_owned(),
                 user,
                 or_dash(record.address),

@@ -50,7 +50,7 @@ pub(crate) fn time(at_ms: u64) -> String {
 }
 
 /// Shortens an ISO 8601 timestamp to whole seconds, for tables.
-pub(crate) fn second(at: &str) -> String {
+pub(crate) fn truncate_to_seconds(at: &str) -> String {
     at.get(..19).unwrap_or(at).replace('T', " ")
 }
 
@@ -65,7 +65,12 @@ impl Display for Shows {
         let mut table = Table::new(["TIME (UTC)", "WHAT", "NOW", "BEFORE"]);
         for Shown { at, event } in &self.0 {
             let now = event.now.clone().unwrap_or_else(|| "gone".to_owned());
-            table.row([second(at), event.subject.clone(), now, event.was.clone().unwrap_or_default()]);
+            table.row([
+                truncate_to_seconds(at),
+                event.subject.clone(),
+                now,
+                event.was.clone().unwrap_or_default(),
+            ]);
         }
         table.fmt(f)
     }

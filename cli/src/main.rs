@@ -164,7 +164,7 @@ enum SegmentVerb {
 fn main() -> ExitCode {
     let program = Cli::command();
     let given = program.clone().get_matches();
-    roles::settings::note(&program, &given);
+    roles::settings::record_flags(&program, &given);
     let cli = Cli::from_arg_matches(&given).unwrap_or_else(|error| error.exit());
     if let Some(parent) = cli.supervisor
         && !shutdown::die_with_parent(parent)
@@ -183,7 +183,7 @@ fn main() -> ExitCode {
         // Stay on the main thread: the kernel kills children when the thread that started them exits.
         Verb::Dev(dev) => on(Builder::new_current_thread(), |runtime| {
             let outcome = runtime.block_on(dev::run(dev, logs));
-            let wrong_use = outcome.as_ref().is_err_and(DevError::is_wrong_use);
+            let wrong_use = outcome.as_ref().is_err_and(DevError::is_usage_error);
             let code = report(outcome);
             if wrong_use { ExitCode::from(exit::USAGE) } else { code }
         }),
@@ -245,7 +245,7 @@ fn main() -> ExitCode {
         }),
         Verb::Instance(verb) => on(Builder::new_current_thread(), |runtime| {
             let outcome = runtime.block_on(instance::run(verb));
-            let wrong_use = outcome.as_ref().is_err_and(instance::InstanceError::is_wrong_use);
+            let wrong_use = outcome.as_ref().is_err_and(instance::InstanceError::is_usage_error);
             let code = report(outcome);
             if wrong_use { ExitCode::from(exit::USAGE) } else { code }
         }),

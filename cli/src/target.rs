@@ -115,7 +115,7 @@ impl Target {
     }
 
     /// Returns the unresolved `--meta` addresses, separated by commas.
-    pub(crate) fn named(&self) -> String {
+    pub(crate) fn meta_argument(&self) -> String {
         self.meta.iter().map(Address::to_string).collect::<Vec<_>>().join(",")
     }
 

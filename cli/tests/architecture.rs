@@ -40,6 +40,29 @@ fn the_steps_of_a_write_and_of_a_select_are_functions() {
 }
 
 #[test]
+fn the_crate_table_lists_the_dependencies_of_every_crate() {
+    let read =
+        |path: &str| read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"));
+    let table_of = |path: &str| read(path).parse::<toml::Table>().expect("a manifest");
+    let workspace = &table_of("Cargo.toml")["workspace"];
+    let page = read("docs/ARCHITECTURE.md");
+    for member in workspace["members"].as_array().expect("members").iter().filter_map(toml::Value::as_str) {
+        let manifest = table_of(&format!("{member}/Cargo.toml"));
+        let names = manifest
+            .get("dependencies")
+            .and_then(toml::Value::as_table)
+            .into_iter()
+            .flat_map(|all| all.keys());
+        let folders = names.filter_map(|name| workspace["dependencies"].get(name)?.get("path")?.as_str());
+        let mut expected: Vec<String> = folders.map(|folder| format!("`{folder}/`")).collect();
+        expected.sort();
+        let row = page.lines().find(|line| line.starts_with(&format!("| `{member}/` |")));
+        let listed = row.and_then(|row| row.trim_end_matches('|').rsplit('|').next()).map(str::trim);
+        assert_eq!(listed, Some(expected.join(", ").as_str()), "the dependencies of {member}");
+    }
+}
+
+#[test]
 fn a_wrong_name_is_found() {
     let here = "`cli/tests/architecture.rs::a_wrong_name_is_found`";
     assert_eq!(steps(here).into_iter().filter_map(|step| missing(&root(), step)).count(), 0);

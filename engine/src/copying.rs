@@ -47,7 +47,7 @@ async fn lane(pool: Arc<BufferPool>, next: Arc<AtomicU64>) {
         let from = PageId(next.fetch_add(STEP, Relaxed));
         let more = loop {
             let began = Instant::now();
-            match space::bring_pages(&pool, from, STEP).await {
+            match space::copy_origin_pages(&pool, from, STEP).await {
                 Ok(more) => {
                     sleep(began.elapsed()).await;
                     break more;

@@ -22,17 +22,17 @@ use tokio::net::TcpListener;
 use crate::capacity::Capacity;
 use crate::config::EngineConfig;
 use crate::copying::copy_origin;
-use crate::door::Door;
+use crate::door::Authenticator;
 use crate::metrics;
-use crate::pasts::Pasts;
-use crate::region::RegionShown;
-use crate::replica::Source;
+use crate::pasts::TimeTravel;
+use crate::region::RegionStatus;
+use crate::replica::ReplicationSource;
 use crate::rest;
 use crate::run::EngineError;
 use crate::server::Server;
-use crate::server::activity::Shown;
+use crate::server::activity::SessionActivity;
 use crate::session::End;
-use crate::warmth::{self, Warmth};
+use crate::warmth::{self, Prewarmer};
 
 /// How long open transactions may continue during a switchover.
 const HAND_OVER: Duration = Duration::from_secs(1);
@@ -62,7 +62,7 @@ struct Open {
     store: Arc<dyn LogStore>,
     volume: Arc<dyn Describe>,
     /// The log source for replicas. It is `None` on a replica.
-    source: Option<Arc<Source>>,
+    source: Option<Arc<ReplicationSource>>,
 }
 
 struct State {
@@ -82,30 +82,30 @@ pub struct Probe {
     state: Arc<Mutex<State>>,
     /// The cross-region replication status, set while the volume follows another region.
     region: Arc<Mutex<Region>>,
-    door: Arc<Door>,
+    authenticator: Arc<Authenticator>,
     capacity: Arc<Capacity>,
 }
 
 #[derive(Default)]
 struct Region {
-    shown: Option<RegionShown>,
+    shown: Option<RegionStatus>,
     /// The source that relays the other region's log to replicas.
-    source: Option<Arc<Source>>,
+    source: Option<Arc<ReplicationSource>>,
 }
 
 /// A guard that reports the engine as paused until it is dropped.
-pub(crate) struct Rests(Arc<Mutex<State>>);
+pub(crate) struct PausedGuard(Arc<Mutex<State>>);
 
-impl Drop for Rests {
+impl Drop for PausedGuard {
     fn drop(&mut self) {
         *self.0.lock() = State::opening();
     }
 }
 
 /// A guard that clears part of the cross-region status when it is dropped.
-pub(crate) struct Said(Arc<Mutex<Region>>, fn(&mut Region));
+pub(crate) struct RegionStatusGuard(Arc<Mutex<Region>>, fn(&mut Region));
 
-impl Drop for Said {
+impl Drop for RegionStatusGuard {
     fn drop(&mut self) {
         self.1(&mut self.0.lock());
     }
@@ -115,19 +115,19 @@ impl Probe {
     /// Creates the status of an engine that is waiting for its volume and has no authentication rules or TLS.
     #[must_use]
     pub fn opening() -> Probe {
-        Probe::behind(Door::plain())
+        Probe::behind(Authenticator::plain())
     }
 
     /// Like [`Probe::opening`], but with the given authenticator. Autoscaling is off.
     #[must_use]
-    pub fn behind(door: Arc<Door>) -> Probe {
-        Probe::of(door, Capacity::unbounded())
+    pub fn behind(door: Arc<Authenticator>) -> Probe {
+        Probe::with_capacity(door, Capacity::unbounded())
     }
 
     /// Creates the status with the given authenticator and autoscaler.
-    pub(crate) fn of(door: Arc<Door>, capacity: Arc<Capacity>) -> Probe {
+    pub(crate) fn with_capacity(door: Arc<Authenticator>, capacity: Arc<Capacity>) -> Probe {
         let state = Arc::new(Mutex::new(State::opening()));
-        Probe { state, region: Arc::default(), door, capacity }
+        Probe { state, region: Arc::default(), authenticator: door, capacity }
     }
 
     /// Returns the engine's autoscaler.
@@ -136,37 +136,37 @@ impl Probe {
     }
 
     /// Reports the engine as paused until the returned guard is dropped.
-    pub(crate) fn rests(&self) -> Rests {
+    pub(crate) fn mark_paused(&self) -> PausedGuard {
         *self.state.lock() = State { phase: PAUSED, open: None };
-        Rests(Arc::clone(&self.state))
+        PausedGuard(Arc::clone(&self.state))
     }
 
     /// Whether [`serve`] returned because the engine is idle and should pause.
-    pub(crate) fn is_to_rest(&self) -> bool {
+    pub(crate) fn is_pausing(&self) -> bool {
         self.state.lock().phase == PAUSING
     }
 
     /// Returns the authenticator.
-    pub(crate) fn door(&self) -> Arc<Door> {
-        Arc::clone(&self.door)
+    pub(crate) fn authenticator(&self) -> Arc<Authenticator> {
+        Arc::clone(&self.authenticator)
     }
 
     /// Returns the log source for replicas, or `None` while this engine is not writing a volume.
-    pub(crate) fn source(&self) -> Option<Arc<Source>> {
+    pub(crate) fn source(&self) -> Option<Arc<ReplicationSource>> {
         let written = self.state.lock().open.as_ref().and_then(|open| open.source.clone());
         written.or_else(|| self.region.lock().source.clone())
     }
 
     /// Publishes the cross-region replication status until the returned guard is dropped.
-    pub(crate) fn show_region(&self, shown: &RegionShown) -> Said {
+    pub(crate) fn show_region(&self, shown: &RegionStatus) -> RegionStatusGuard {
         self.region.lock().shown = Some(shown.clone());
-        Said(Arc::clone(&self.region), |region| region.shown = None)
+        RegionStatusGuard(Arc::clone(&self.region), |region| region.shown = None)
     }
 
     /// Offers the other region's log to replicas until the returned guard is dropped.
-    pub(crate) fn pass_on(&self, source: &Arc<Source>) -> Said {
+    pub(crate) fn relay_from(&self, source: &Arc<ReplicationSource>) -> RegionStatusGuard {
         self.region.lock().source = Some(Arc::clone(source));
-        Said(Arc::clone(&self.region), |region| region.source = None)
+        RegionStatusGuard(Arc::clone(&self.region), |region| region.source = None)
     }
 
     /// Reports that the engine is serving as a read replica.
@@ -212,7 +212,7 @@ impl Probe {
     }
 
     /// Whether [`serve`] returned because of a switchover. If so, resets the status to waiting for the volume.
-    pub(crate) fn opens_again(&self) -> bool {
+    pub(crate) fn reset_after_switchover(&self) -> bool {
         let mut state = self.state.lock();
         let is_handed_over = state.phase == HANDING_OVER;
         if is_handed_over {
@@ -223,7 +223,7 @@ impl Probe {
 
     /// Returns the current activity of each session, or nothing while no volume is open.
     #[must_use]
-    pub fn activity(&self) -> Vec<Shown> {
+    pub fn activity(&self) -> Vec<SessionActivity> {
         let server = self.state.lock().open.as_ref().map(|open| Arc::clone(&open.server));
         server.map(|server| server.activity()).unwrap_or_default()
     }
@@ -236,7 +236,7 @@ impl Probe {
         let (region, replicas) = {
             let region = self.region.lock();
             (
-                region.shown.as_ref().map(RegionShown::now),
+                region.shown.as_ref().map(RegionStatus::now),
                 region.source.as_ref().map(|source| source.replicas()),
             )
         };
@@ -273,7 +273,7 @@ impl Probe {
 /// Returns the session with the oldest open transaction or statement. The query text is omitted, because only `/activity` may show
 /// it.
 fn oldest_transaction(server: &Server) -> Option<Value> {
-    let age = |shown: &Shown| shown.transaction_s.unwrap_or_default();
+    let age = |shown: &SessionActivity| shown.transaction_s.unwrap_or_default();
     let open = server.activity().into_iter().filter(|shown| shown.transaction_s.is_some());
     let oldest = open.max_by(|a, b| age(a).total_cmp(&age(b)))?;
     let mut shown = serde_json::to_value(oldest).ok()?;
@@ -326,11 +326,11 @@ pub(crate) async fn serve_new(
 ) -> Result<(), EngineError> {
     let pool =
         BufferPool::new(store, config.cache_bytes).map_err(|error| SqlError::from(TxnError::from(error)))?;
-    serve_over(config, pool, volume, port, probe, shutdown).await
+    serve_with_pool(config, pool, volume, port, probe, shutdown).await
 }
 
 /// Like `serve_new`, but with an existing page cache.
-pub(crate) async fn serve_over(
+pub(crate) async fn serve_with_pool(
     config: &EngineConfig,
     pool: Arc<BufferPool>,
     volume: Arc<dyn Describe>,
@@ -340,7 +340,8 @@ pub(crate) async fn serve_over(
 ) -> Result<(), EngineError> {
     let store = Arc::clone(pool.store());
     let (copied, sized) = (Arc::clone(&pool), Arc::clone(&pool));
-    let warmth = store.feed().and_then(|feed| Warmth::new(config, feed.identity(), &pool, probe.capacity()));
+    let warmth =
+        store.feed().and_then(|feed| Prewarmer::new(config, feed.identity(), &pool, probe.capacity()));
     let database = Database::open_over(pool, config.temp_dir.clone()).await?;
     name(&database, config.database.as_deref()).await?;
     if let Some(password) = &config.superuser_password
@@ -348,17 +349,18 @@ pub(crate) async fn serve_over(
     {
         tracing::info!("superuser password set; clients must now authenticate");
         probe
-            .door
+            .authenticator
             .trail()
             .changed_role("ALTER ROLE", "the first superuser's first password, from the configuration");
     }
-    let source = Source::new(&*store, &database.txns, &config.meta);
+    let source = ReplicationSource::new(&*store, &database.txns, &config.meta);
     if let Some(source) = &source {
-        database.set_replication(Arc::<Source>::clone(source));
+        database.set_replication(Arc::<ReplicationSource>::clone(source));
     }
-    let server = Server::behind(probe.door(), database, config.limits()).map_err(EngineError::Threads)?;
+    let server =
+        Server::behind(probe.authenticator(), database, config.limits()).map_err(EngineError::Threads)?;
     if let Some(feed) = store.feed() {
-        server.look_back(Pasts::new(config, feed.identity()));
+        server.enable_time_travel(TimeTravel::new(config, feed.identity()));
     }
     let (server_of, store_of) = (Arc::clone(&server), Arc::clone(&store));
     let open = Open { server: server_of, tier: config.tier, store: store_of, volume, source: source.clone() };
@@ -371,11 +373,11 @@ pub(crate) async fn serve_over(
     // The port stays open until the sessions have ended, so that new clients get an error message.
     let ended = tokio::select! {
         () = Arc::clone(&server).accept_from(&mut port) => Ended::Asked,
-        () = warmth::tend(warmth.as_ref()) => Ended::Asked,
+        () = warmth::run_prewarmer(warmth.as_ref()) => Ended::Asked,
         () = server.measure() => Ended::Asked,
-        () = probe.capacity().tend(&sized, &server, source.as_deref()) => Ended::Asked,
+        () = probe.capacity().run_autoscaler(&sized, &server, source.as_deref()) => Ended::Asked,
         () = copy_origin(copied, &copies) => Ended::Asked,
-        () = rest::is_due(config, &server, is_needed) => Ended::Rests,
+        () = rest::wait_until_idle(config, &server, is_needed) => Ended::Rests,
         () = shutdown => Ended::Asked,
         () = store.asked_to_hand_over() => Ended::HandsOver,
         error = store.lost() => Ended::Lost(error),
@@ -383,7 +385,7 @@ pub(crate) async fn serve_over(
     metrics::WRITER.set(0);
     let note_pages = async {
         if let Some(warmth) = &warmth {
-            warmth.note().await;
+            warmth.save_list().await;
         }
     };
     let drain = Duration::from_secs(config.drain_s);

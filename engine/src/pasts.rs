@@ -11,7 +11,7 @@ use sextant_redo::{ClusterId, Copying, Lsn, Origin, VolumeId};
 use sextant_sql::Database;
 use sextant_tables::txn::TxnError;
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, text_of};
-use sextant_volume::past::{Located, Past, PointError, VolumeHistoryError, point_at, standing_still};
+use sextant_volume::past::{Located, Past, PointError, VolumeHistoryError, point_at, point_in_time_store};
 use tokio::sync::Mutex;
 
 use crate::config::EngineConfig;
@@ -30,7 +30,7 @@ const INSUFFICIENT_RESOURCES: &str = "53000";
 type Point = ((ClusterId, VolumeId), Lsn);
 
 /// The past versions of one volume's database that are currently open.
-pub(crate) struct Pasts {
+pub(crate) struct TimeTravel {
     archive: Option<String>,
     meta: MetaClient,
     of: (ClusterId, VolumeId),
@@ -40,10 +40,10 @@ pub(crate) struct Pasts {
     open: Mutex<BTreeMap<Point, Weak<Database>>>,
 }
 
-impl Pasts {
+impl TimeTravel {
     /// Creates an empty set for the volume `of`.
-    pub(crate) fn new(config: &EngineConfig, of: (ClusterId, VolumeId)) -> Arc<Pasts> {
-        Arc::new(Pasts {
+    pub(crate) fn new(config: &EngineConfig, of: (ClusterId, VolumeId)) -> Arc<TimeTravel> {
+        Arc::new(TimeTravel {
             archive: config.archive.clone(),
             meta: MetaClient::new(config.meta.clone()),
             of,
@@ -75,7 +75,7 @@ impl Pasts {
         }
         let (cluster, volume) = of;
         let origin = Origin { archive, cluster, volume, lsn, copying: Copying::OnWrite };
-        let store = standing_still(Past::new(origin, about.geometry));
+        let store = point_in_time_store(Past::new(origin, about.geometry));
         let pool = BufferPool::new(store, self.cache_bytes).map_err(TxnError::from)?;
         let database = Database::follow(pool, self.temp_dir.clone(), lsn).await?;
         open.insert((of, lsn), Arc::downgrade(&database));

@@ -68,13 +68,13 @@ impl Port {
             *self.state.lock() = State::Served(listener.try_clone()?);
         }
         if let Some(woken) = self.woken.lock().take() {
-            rest::is_over(woken);
+            rest::record_resume(woken);
         }
         Ok(Acceptor::new(TcpListener::from_std(listener)?).behind(came))
     }
 
     /// Keeps the port open after its server stops, so that clients wait.
-    pub(crate) fn keep(&self) {
+    pub(crate) fn keep_open(&self) {
         let mut state = self.state.lock();
         *state = match std::mem::take(&mut *state) {
             State::Served(listener) => State::Waiting(listener, Vec::new()),
@@ -91,7 +91,7 @@ impl Port {
     }
 
     /// Waits until a client sends data. Connections that send nothing, such as TCP health checks, do not count.
-    pub(crate) async fn client(&self) -> std::io::Result<()> {
+    pub(crate) async fn wait_for_client(&self) -> std::io::Result<()> {
         let before = std::mem::take(&mut *self.state.lock());
         let (listener, mut came) = match before {
             State::Served(listener) => (listener, Vec::new()),
@@ -161,13 +161,16 @@ mod tests {
         drop(port.open().await.expect("opens"));
         let look = TcpStream::connect(port.listen).await.expect("still open");
         drop(look);
-        assert!(timeout(Duration::from_millis(50), port.client()).await.is_err(), "nobody has said anything");
+        assert!(
+            timeout(Duration::from_millis(50), port.wait_for_client()).await.is_err(),
+            "nobody has said anything"
+        );
         let mut clients = Vec::new();
         for _ in 0..2 {
             clients.push(TcpStream::connect(port.listen).await.expect("still open"));
         }
         clients[1].write_all(b"hello").await.expect("sent");
-        timeout(Duration::from_secs(5), port.client()).await.expect("in time").expect("works");
+        timeout(Duration::from_secs(5), port.wait_for_client()).await.expect("in time").expect("works");
         let mut acceptor = port.open().await.expect("opens");
         for client in &clients {
             let accepted = timeout(Duration::from_secs(5), acceptor.accept()).await.expect("it waits");

@@ -32,7 +32,7 @@ const TOLD: Duration = Duration::from_secs(2);
 const WAKES: Duration = Duration::from_secs(3);
 /// The highest tier of replicas that must be able to replace the writer within a second. They mirror the writer's size and pause
 /// only when it is idle.
-pub(crate) const FOLLOWS_WRITER: u8 = 1;
+pub(crate) const HOT_STANDBY_TIER_MAX: u8 = 1;
 
 static RESTS: LazyLock<IntGauge> = LazyLock::new(|| {
     register_int_gauge!("sextant_engine_paused", "1 while this engine is paused").expect("registered once")
@@ -59,7 +59,7 @@ pub(crate) fn register_metrics() {
 }
 
 /// Returns once the engine has had no clients for `pause_after_s` and `is_needed` was false for that whole time.
-pub(crate) async fn is_due(config: &EngineConfig, server: &Server, is_needed: impl Fn() -> bool) {
+pub(crate) async fn wait_until_idle(config: &EngineConfig, server: &Server, is_needed: impl Fn() -> bool) {
     let Some(after) = config.pause_after_s.map(Duration::from_secs) else {
         return std::future::pending().await;
     };
@@ -69,14 +69,14 @@ pub(crate) async fn is_due(config: &EngineConfig, server: &Server, is_needed: im
         if is_needed() {
             since = Instant::now();
         }
-        if server.quiet_for() >= after && since.elapsed() >= after {
+        if server.idle_time() >= after && since.elapsed() >= after {
             return;
         }
     }
 }
 
 /// Records that the engine has resumed for a client that connected at `woken`.
-pub(crate) fn is_over(woken: Instant) {
+pub(crate) fn record_resume(woken: Instant) {
     TOOK.set(woken.elapsed().as_secs_f64());
     tracing::info!(ms = woken.elapsed().as_millis() as u64, "engine resumed; accepting connections");
 }
@@ -86,7 +86,7 @@ pub(crate) fn is_over(woken: Instant) {
 ///
 /// # Errors
 /// The port cannot be kept open.
-pub(crate) async fn until_a_client_comes(
+pub(crate) async fn pause_until_client(
     (config, meta): (&EngineConfig, &MetaClient),
     probe: &Probe,
     port: &Port,
@@ -103,13 +103,13 @@ pub(crate) async fn until_a_client_comes(
         }
     }
     // Report the pause only now, so that an observer can rely on the metadata group having been notified.
-    let _shown = probe.rests();
+    let _shown = probe.mark_paused();
     RESTS.set(1);
     let _over = Over;
     usage::give_memory_back();
     let seconds = config.pause_after_s.unwrap_or_default();
     tracing::info!(seconds, "engine is idle; pausing until a client connects");
-    port.client().await?;
+    port.wait_for_client().await?;
     WOKEN.inc();
     if !was_writer {
         wake_writer(config, meta).await;
@@ -129,7 +129,7 @@ impl Drop for Over {
 async fn wake_writer(config: &EngineConfig, meta: &MetaClient) {
     let Ok(Ok(info)) = timeout(TOLD, meta.volume(&config.volume)).await else { return };
     let Some(writer) = info.paused.filter(|writer| writer.instance != config.instance) else { return };
-    if let Err(error) = sql_port::ask(&writer.advertise, WAKES).await {
+    if let Err(error) = sql_port::probe(&writer.advertise, WAKES).await {
         tracing::warn!(%error, writer = writer.instance, "could not wake the paused writer");
     }
 }

@@ -15,7 +15,7 @@ use sextant_volume::{Candidacy, LogStore, OpenOptions, Opened, Volume, VolumeErr
 use crate::audit::Trail;
 use crate::capacity::Capacity;
 use crate::config::EngineConfig;
-use crate::door::Door;
+use crate::door::Authenticator;
 use crate::front::{self, Describe, Probe};
 use crate::port::Port;
 use crate::replica::{Replay, Replica};
@@ -90,7 +90,7 @@ fn start(config: EngineConfig, stop: BoxFuture<'static, ()>) -> BoxFuture<'stati
 async fn run_until(config: EngineConfig, mut stop: BoxFuture<'static, ()>) -> Result<(), EngineError> {
     config.check().map_err(EngineError::Config)?;
     let trail = Trail::new(&config.instance, config.audit);
-    let door = Door::noting(
+    let door = Authenticator::noting(
         config.door_files(),
         (config.listen, config.proxy_protocol_networks.clone()),
         Arc::clone(&trail),
@@ -98,7 +98,7 @@ async fn run_until(config: EngineConfig, mut stop: BoxFuture<'static, ()>) -> Re
     let door = door.map_err(EngineError::Config)?;
     let meta = MetaClient::new(config.meta.clone());
     let capacity = Capacity::new(&config);
-    let probe = Probe::of(Arc::clone(&door), Arc::clone(&capacity));
+    let probe = Probe::with_capacity(Arc::clone(&door), Arc::clone(&capacity));
     let ended = tokio::select! {
         ended = serve(config, &meta, probe, &mut stop) => ended,
         never = door.watch() => match never {},
@@ -122,13 +122,13 @@ async fn serve(
     // Detect a port conflict before taking the volume over from another engine.
     port.check().await?;
     loop {
-        let life = Life { config: &config, meta, probe: &probe, port: &port };
+        let life = RoleCycle { config: &config, meta, probe: &probe, port: &port };
         match life.live(stop).await? {
             Next::Ends => return Ok(()),
             Next::Follows => tracing::info!("the volume was handed over; this engine is a replica now"),
             Next::Rests(wrote) => {
                 tokio::select! {
-                    woken = rest::until_a_client_comes((&config, meta), &probe, &port, wrote) => woken?,
+                    woken = rest::pause_until_client((&config, meta), &probe, &port, wrote) => woken?,
                     () = &mut *stop => return Ok(()),
                 }
             }
@@ -146,16 +146,16 @@ enum Next {
 }
 
 /// One cycle of an engine: first replica, then writer, until it stops, hands over or pauses.
-struct Life<'a> {
+struct RoleCycle<'a> {
     config: &'a EngineConfig,
     meta: &'a MetaClient,
     probe: &'a Probe,
     port: &'a Arc<Port>,
 }
 
-impl Life<'_> {
+impl RoleCycle<'_> {
     async fn live(&self, stop: &mut BoxFuture<'static, ()>) -> Result<Next, EngineError> {
-        let Life { config, meta, probe, port } = self;
+        let RoleCycle { config, meta, probe, port } = self;
         let candidacy = config.candidacy();
         let replica = Replica::start(config, meta, probe, port, &candidacy).map_err(EngineError::Threads)?;
         let opened = tokio::select! {
@@ -166,8 +166,8 @@ impl Life<'_> {
                 replica.stop().await;
                 return Ok(Next::Ends);
             }
-            () = replica.is_to_rest() => {
-                port.keep();
+            () = replica.wait_until_idle() => {
+                port.keep_open();
                 replica.stop().await;
                 return Ok(Next::Rests(None));
             }
@@ -176,9 +176,9 @@ impl Life<'_> {
         let (volume, opened) = opened?;
         tracing::info!(volume = config.volume, epoch = %opened.epoch, vdl = %opened.vdl, "opened the volume for writing");
         let result = self.write(&volume, &opened, followed, stop).await;
-        let rests = result.is_ok() && probe.is_to_rest();
+        let rests = result.is_ok() && probe.is_pausing();
         if rests {
-            port.keep();
+            port.keep_open();
         } else {
             port.close();
         }
@@ -195,7 +195,7 @@ impl Life<'_> {
             };
             return Ok(Next::Rests(volume.feed().map(|feed| (feed.identity().1, writer))));
         }
-        Ok(if probe.opens_again() { Next::Follows } else { Next::Ends })
+        Ok(if probe.reset_after_switchover() { Next::Follows } else { Next::Ends })
     }
 
     /// Serves the volume as its writer until shutdown, switchover, pause or failure.
@@ -206,12 +206,12 @@ impl Life<'_> {
         followed: Option<Replay>,
         stop: &mut BoxFuture<'static, ()>,
     ) -> Result<(), EngineError> {
-        let Life { config, probe, port, .. } = self;
+        let RoleCycle { config, probe, port, .. } = self;
         let port = port.open().await?;
         let store: Arc<dyn LogStore> = Arc::clone(volume) as Arc<dyn LogStore>;
         let described: Arc<dyn Describe> = Arc::new(VolumeFacts(Arc::clone(volume)));
         match keep_cache(followed, &store, opened.vdl).await {
-            Some(pool) => front::serve_over(config, pool, described, port, probe, stop).await,
+            Some(pool) => front::serve_with_pool(config, pool, described, port, probe, stop).await,
             None => front::serve_new(config, store, described, port, probe, stop).await,
         }
     }

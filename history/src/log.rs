@@ -18,7 +18,7 @@ const CHUNKS: usize = 16;
 
 /// An archived log record, encoded as in its batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Logged {
+pub struct ArchivedRecord {
     /// The protection group that the record belongs to.
     pub pg: PgId,
     pub lsn: Lsn,
@@ -27,16 +27,16 @@ pub struct Logged {
 }
 
 /// A size-limited buffer that retains the records with the lowest LSNs.
-struct Lowest {
-    records: BTreeMap<Lsn, Logged>,
+struct LowestRecords {
+    records: BTreeMap<Lsn, ArchivedRecord>,
     bytes: usize,
     room: usize,
     /// Records above this LSN may have been dropped from the buffer.
     upto: Lsn,
 }
 
-impl Lowest {
-    fn take(&mut self, record: Logged) {
+impl LowestRecords {
+    fn take(&mut self, record: ArchivedRecord) {
         if record.lsn > self.upto {
             return;
         }
@@ -51,7 +51,7 @@ impl Lowest {
     }
 
     /// Returns the complete mini-transactions that follow `after`, up to the first missing record.
-    fn in_order(self, after: Lsn) -> Result<Vec<Logged>, sextant_redo::DecodeError> {
+    fn in_order(self, after: Lsn) -> Result<Vec<ArchivedRecord>, sextant_redo::DecodeError> {
         let (mut last, mut whole, mut out) = (after, 0, Vec::new());
         for record in self.records.into_values() {
             let links = sextant_redo::Record::decode_alone(&record.bytes, record.lsn)?.links;
@@ -76,7 +76,11 @@ impl VolumeHistory<'_> {
     ///
     /// # Errors
     /// [`VolumeHistoryError::LogGone`] if the archive does not reach back to `after`.
-    pub async fn log_behind(&self, after: Lsn, bytes: usize) -> Result<Vec<Logged>, VolumeHistoryError> {
+    pub async fn log_behind(
+        &self,
+        after: Lsn,
+        bytes: usize,
+    ) -> Result<Vec<ArchivedRecord>, VolumeHistoryError> {
         let ends = |group: &GroupHistory<'_>| {
             let runs = &group.list().runs;
             runs.iter().map(|run| run.to).filter(|to| *to > after).take(2).collect::<Vec<_>>()
@@ -86,7 +90,7 @@ impl VolumeHistory<'_> {
         ends.dedup();
         // A mini-transaction may continue in the next run of another group.
         for upto in ends {
-            let mut lowest = Lowest { records: BTreeMap::new(), bytes: 0, room: bytes, upto };
+            let mut lowest = LowestRecords { records: BTreeMap::new(), bytes: 0, room: bytes, upto };
             for group in self.groups() {
                 group.gather(after, &mut lowest).await?;
             }
@@ -119,7 +123,7 @@ impl VolumeHistory<'_> {
 }
 
 impl GroupHistory<'_> {
-    async fn gather(&self, after: Lsn, lowest: &mut Lowest) -> Result<(), VolumeHistoryError> {
+    async fn gather(&self, after: Lsn, lowest: &mut LowestRecords) -> Result<(), VolumeHistoryError> {
         let runs = &self.list().runs;
         let first = runs.partition_point(|run| run.to <= after);
         let mut reached = after;
@@ -140,7 +144,7 @@ impl GroupHistory<'_> {
                     if entry.kind == EntryKind::Record && entry.lsn > after && entry.lsn <= lowest.upto {
                         // Copy the bytes, because a slice would pin the whole chunk in memory.
                         let bytes = Bytes::copy_from_slice(&entry.bytes);
-                        lowest.take(Logged { pg: self.pg(), lsn: entry.lsn, bytes });
+                        lowest.take(ArchivedRecord { pg: self.pg(), lsn: entry.lsn, bytes });
                     }
                 }
             }
@@ -154,15 +158,15 @@ mod tests {
     use sextant_redo::{NodeId, Segments, Truncations};
 
     use super::*;
-    use crate::archive::{MemoryArchive, create_own};
-    use crate::list::{ABOUT_FORMAT, About, List, publish};
+    use crate::archive::{MemoryArchive, create_uniquely_named};
+    use crate::list::{ABOUT_FORMAT, List, VolumeDescription, publish};
     use crate::run::RunBuilder;
     use crate::testing::{Random, Volume, block_on, group};
 
     /// Returns a volume archived in runs of ten mini-transactions each, starting with run number `first`.
     async fn archived(runs: u64, first: u64) -> (MemoryArchive, Volume) {
         let (archive, mut volume, mut random) = (MemoryArchive::new(), Volume::new(), Random(4));
-        let about = About {
+        let about = VolumeDescription {
             format: ABOUT_FORMAT,
             name: "main".to_owned(),
             geometry: sextant_redo::Geometry::DEFAULT,
@@ -186,7 +190,7 @@ mod tests {
             volume.batches.iter().for_each(|batch| builder.batch(batch, to, &Truncations::default()));
             let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0)).expect("whole");
             let run = finished.info(number, random.next());
-            create_own(&archive, &group().object(&run.object), bytes).await.expect("stored");
+            create_uniquely_named(&archive, &group().object(&run.object), bytes).await.expect("stored");
             list.push(run);
             assert_eq!(publish(&archive, &group(), number, &list).await, Ok(true));
         }

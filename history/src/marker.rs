@@ -7,7 +7,7 @@ use bytes::Bytes;
 use sextant_redo::ClusterId;
 
 use crate::archive::{Archive, ArchiveError};
-use crate::name::hex;
+use crate::name::parse_hex_u64;
 
 const FRONT: &str = "sextant-archive-1";
 /// The fixed size of a marker, which lets a single request read it.
@@ -44,7 +44,11 @@ impl Marker {
         else {
             return None;
         };
-        Some(Marker { created: hex(created)?, random: hex(random)?, by_operator: maker == "init" })
+        Some(Marker {
+            created: parse_hex_u64(created)?,
+            random: parse_hex_u64(random)?,
+            by_operator: maker == "init",
+        })
     }
 
     /// Reads a cluster's marker. Returns `None` if the archive has none.

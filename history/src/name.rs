@@ -64,7 +64,7 @@ pub(crate) fn cluster_of(folder: &str) -> Option<ClusterId> {
 /// Returns the volume whose folder contains this object or folder, if any.
 pub(crate) fn volume_of(object: &str) -> Option<(ClusterId, VolumeId)> {
     let mut parts = object.split('/');
-    Some((cluster_of(parts.next()?)?, VolumeId(hex(parts.next()?)?)))
+    Some((cluster_of(parts.next()?)?, VolumeId(parse_hex_u64(parts.next()?)?)))
 }
 
 /// The parsed last component of an archive object's name.
@@ -143,21 +143,21 @@ impl ObjectName {
     pub fn parse(name: &str) -> Option<ObjectName> {
         let (kind, rest) = name.split_once('-')?;
         let parsed = match kind {
-            "about" => ObjectName::About { number: hex(rest.strip_suffix(".json")?)? },
-            "names" => ObjectName::Names { number: hex(rest.strip_suffix(".json")?)? },
+            "about" => ObjectName::About { number: parse_hex_u64(rest.strip_suffix(".json")?)? },
+            "names" => ObjectName::Names { number: parse_hex_u64(rest.strip_suffix(".json")?)? },
             "hold" => {
                 let (point, until) = rest.split_once('-')?;
-                ObjectName::Hold { point: Lsn(hex(point)?), until: hex(until)? }
+                ObjectName::Hold { point: Lsn(parse_hex_u64(point)?), until: parse_hex_u64(until)? }
             }
-            "key" => ObjectName::Key { number: hex(rest.strip_suffix(".json")?)? },
-            "refused" => ObjectName::Refused { node: NodeId(hex(rest)?) },
-            "list" => ObjectName::List { number: hex(rest.strip_suffix(".json")?)? },
+            "key" => ObjectName::Key { number: parse_hex_u64(rest.strip_suffix(".json")?)? },
+            "refused" => ObjectName::Refused { node: NodeId(parse_hex_u64(rest)?) },
+            "list" => ObjectName::List { number: parse_hex_u64(rest.strip_suffix(".json")?)? },
             "keep" => {
                 let (point, random) = rest.split_once('-')?;
-                ObjectName::Keep { point: Lsn(hex(point)?), random: hex(random)? }
+                ObjectName::Keep { point: Lsn(parse_hex_u64(point)?), random: parse_hex_u64(random)? }
             }
             "run" => {
-                let mut numbers = rest.strip_suffix(".sxh")?.split('-').map(hex);
+                let mut numbers = rest.strip_suffix(".sxh")?.split('-').map(parse_hex_u64);
                 let mut next = || numbers.next().flatten();
                 let run = ObjectName::Run {
                     number: next()?,
@@ -174,7 +174,7 @@ impl ObjectName {
 }
 
 /// Parses exactly 16 lower-case hex digits, the form used in object names.
-pub(crate) fn hex(digits: &str) -> Option<u64> {
+pub(crate) fn parse_hex_u64(digits: &str) -> Option<u64> {
     let ours = digits.len() == 16 && digits.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
     ours.then(|| u64::from_str_radix(digits, 16).ok()).flatten()
 }

@@ -85,8 +85,8 @@ mod tests {
     use sextant_redo::{Geometry, NodeId, PageId, Segments, Truncations};
 
     use super::*;
-    use crate::archive::{MemoryArchive, create_own};
-    use crate::list::{ABOUT_FORMAT, About, publish};
+    use crate::archive::{MemoryArchive, create_uniquely_named};
+    use crate::list::{ABOUT_FORMAT, VolumeDescription, publish};
     use crate::run::RunBuilder;
     use crate::testing::{Random, Volume, block_on, group};
 
@@ -98,7 +98,8 @@ mod tests {
         let page = |n: usize| if elsewhere.contains(&n) { 99 } else { n as u64 % 7 };
         let cpls: Vec<Lsn> = (0..60).map(|n| volume.write(&mut random, &[page(n)])).collect();
         let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, Segments::Full);
-        let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h: 24, origin: None };
+        let about =
+            VolumeDescription { format: ABOUT_FORMAT, name, geometry, segments, window_h: 24, origin: None };
         let of = (group().cluster, group().segment.volume);
         block_on(async {
             assert_eq!(publish(&archive, &of, 1, &about).await, Ok(true));
@@ -111,7 +112,7 @@ mod tests {
                 }
                 let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0)).expect("whole");
                 let info = finished.info(1, random.next());
-                create_own(&archive, &group().object(&info.object), bytes).await.expect("stored");
+                create_uniquely_named(&archive, &group().object(&info.object), bytes).await.expect("stored");
                 list.push(info);
             }
             deleted.iter().rev().for_each(|run| drop(list.runs.remove(*run)));

@@ -7,8 +7,8 @@ use sextant_redo::{ClusterId, Lsn, NodeId, PgId, SegmentId, VolumeId};
 
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
 use crate::list::{DocumentError, List, Newest, newest};
-use crate::name::{Group, ObjectName, cluster_of, hex, volume_folder};
-use crate::page::{Beginning, GroupHistory};
+use crate::name::{Group, ObjectName, cluster_of, parse_hex_u64, volume_folder};
+use crate::page::{GroupHistory, LogOrigin};
 use crate::run::{Run, RunId, SealTimes};
 
 /// The number of chunks read per request: about 1 MiB.
@@ -80,7 +80,9 @@ pub async fn volumes(archive: &dyn Archive) -> Result<Vec<(ClusterId, VolumeId)>
     let mut volumes = Vec::new();
     for cluster in archive.list("").await?.folders.iter().filter_map(|folder| cluster_of(folder)) {
         let folders = archive.list(&cluster.to_string()).await?.folders;
-        volumes.extend(folders.iter().filter_map(|volume| hex(volume)).map(|id| (cluster, VolumeId(id))));
+        volumes.extend(
+            folders.iter().filter_map(|volume| parse_hex_u64(volume)).map(|id| (cluster, VolumeId(id))),
+        );
     }
     Ok(volumes)
 }
@@ -91,7 +93,7 @@ pub async fn groups_of(
     (cluster, volume): (ClusterId, VolumeId),
 ) -> Result<Vec<Group>, ArchiveError> {
     let folders = archive.list(&volume_folder(cluster, volume)).await?.folders;
-    let pgs = folders.iter().filter_map(|pg| u32::try_from(hex(pg)?).ok());
+    let pgs = folders.iter().filter_map(|pg| u32::try_from(parse_hex_u64(pg)?).ok());
     Ok(pgs.map(|pg| Group { cluster, segment: SegmentId { volume, pg: PgId(pg) } }).collect())
 }
 
@@ -161,7 +163,7 @@ pub async fn verify(archive: &dyn Archive, group: Group) -> Result<Option<Verifi
     let point = newest.document.archived;
     // Skip page reconstruction if runs are damaged, since it would report the same faults again.
     if verified.survey.from.is_some_and(|from| from <= point) && verified.faults.is_empty() {
-        let history = GroupHistory::new(archive, group, newest.document, Beginning::Empty);
+        let history = GroupHistory::new(archive, group, newest.document, LogOrigin::Empty);
         if let Err(fault) = make_pages(&history, point, &mut verified.pages).await {
             verified.fault(fault);
         }
@@ -195,7 +197,7 @@ async fn make_pages(
     history: &GroupHistory<'_>,
     point: Lsn,
     pages: &mut u64,
-) -> Result<(), crate::page::PastError> {
+) -> Result<(), crate::page::PageHistoryError> {
     let mut scan = history.scan(point, point).await?;
     while scan.next().await?.is_some() {
         *pages += 1;

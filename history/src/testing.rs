@@ -11,7 +11,7 @@ use sextant_redo::{
     Truncations, VolumeEpoch, VolumeId, apply, page,
 };
 
-use crate::archive::{Archive, create_own};
+use crate::archive::{Archive, create_uniquely_named};
 use crate::list::{List, Newest, newest, publish};
 use crate::name::Group;
 use crate::run::RunBuilder;
@@ -67,7 +67,7 @@ pub(crate) async fn archive_runs(archive: &dyn Archive, volume: &mut Volume, run
         volume.batches.iter().for_each(|batch| builder.batch(batch, to, &Truncations::default()));
         let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0)).expect("whole");
         let run = finished.info(number, random.next());
-        create_own(archive, &group().object(&run.object), bytes).await.expect("stored");
+        create_uniquely_named(archive, &group().object(&run.object), bytes).await.expect("stored");
         list.push(run);
         assert_eq!(publish(archive, &group(), number, &list).await, Ok(true));
     }
@@ -108,7 +108,7 @@ impl Volume {
     }
 
     /// Logs a branch's first record for a page. `origin` is the page's body in the origin, or `None` if the origin lacks the page.
-    pub(crate) fn bring(&mut self, page: u64, origin: Option<&[u8]>) {
+    pub(crate) fn log_copy_from_origin(&mut self, page: u64, origin: Option<&[u8]>) {
         let mut mtr = Mtr::new();
         let at = mtr.add_page(PageId(page), Lsn::ZERO);
         if let Some(body) = origin {

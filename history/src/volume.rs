@@ -7,10 +7,10 @@ use futures_util::future::try_join;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use sextant_redo::{ClusterId, Copying, Lsn, Page, PageId, PgId, SegmentId, VolumeId};
 
-use crate::archive::{Archive, ArchiveError, CONCURRENT, ObjectInfo};
-use crate::list::{About, DocumentError, List, Newest, newest, newest_in};
-use crate::name::{Group, ObjectName, hex, volume_folder};
-use crate::page::{Beginning, ChunkCache, GroupHistory, PastError, PastPage};
+use crate::archive::{Archive, ArchiveError, MAX_CONCURRENT_REQUESTS, ObjectInfo};
+use crate::list::{DocumentError, List, Newest, VolumeDescription, newest, newest_in};
+use crate::name::{Group, ObjectName, parse_hex_u64, volume_folder};
+use crate::page::{ChunkCache, GroupHistory, LogOrigin, PageHistoryError, PastPage};
 use crate::run::{MICROS, ReadError};
 use crate::time::Position;
 
@@ -29,7 +29,7 @@ pub enum VolumeHistoryError {
     Run(#[from] ReadError),
     /// A page cannot be reconstructed.
     #[error(transparent)]
-    Past(#[from] PastError),
+    Past(#[from] PageHistoryError),
     /// The archive does not contain this volume.
     #[error(
         "the archive has no history of volume {volume} of cluster {cluster} yet: a storage node begins one within some minutes after \
@@ -62,15 +62,15 @@ pub enum VolumeHistoryError {
 
 /// A reader for the archive of a whole volume, based on the run lists of all its protection groups.
 pub struct VolumeHistory<'a> {
-    about: About,
+    about: VolumeDescription,
     /// The groups, indexed by group number.
     groups: Vec<GroupHistory<'a>>,
     /// The groups that have runs but no run list. They were written, so their pages must not be treated as empty.
     unlisted: BTreeSet<PgId>,
 }
 
-fn beginning_of(about: &About) -> Beginning {
-    about.origin.as_ref().map_or(Beginning::Empty, |origin| Beginning::Branch(origin.lsn))
+fn beginning_of(about: &VolumeDescription) -> LogOrigin {
+    about.origin.as_ref().map_or(LogOrigin::Empty, |origin| LogOrigin::Branch(origin.lsn))
 }
 
 /// Returns a group's newest run list, and whether the list is lost (the group has runs but no list).
@@ -94,14 +94,16 @@ impl<'a> VolumeHistory<'a> {
         let count = listing
             .folders
             .iter()
-            .filter_map(|pg| u32::try_from(hex(pg)?).ok())
+            .filter_map(|pg| u32::try_from(parse_hex_u64(pg)?).ok())
             .max()
             .map_or(0, |last| last + 1);
         let group = |pg| Group { cluster, segment: SegmentId { volume, pg: PgId(pg) } };
         let read = |pg| read_list(archive, group(pg));
-        let lists = stream::iter(0..count).map(read).buffered(CONCURRENT).try_collect::<Vec<_>>();
+        let lists =
+            stream::iter(0..count).map(read).buffered(MAX_CONCURRENT_REQUESTS).try_collect::<Vec<_>>();
         let (about, lists) =
-            try_join(newest_in::<About>(archive, &(cluster, volume), &listing.objects), lists).await?;
+            try_join(newest_in::<VolumeDescription>(archive, &(cluster, volume), &listing.objects), lists)
+                .await?;
         let Some(Newest { document: about, .. }) = about.filter(|_| count > 0) else { return Err(unknown) };
         let beginning = beginning_of(&about);
         let unlisted =
@@ -125,7 +127,8 @@ impl<'a> VolumeHistory<'a> {
         let wanted: BTreeSet<PgId> = groups.into_iter().chain([PgId(0)]).collect();
         let read =
             |pg| async move { Ok::<_, DocumentError>((pg, newest::<List>(archive, &group(pg)).await?)) };
-        let lists: Vec<_> = stream::iter(wanted).map(read).buffered(CONCURRENT).try_collect().await?;
+        let lists: Vec<_> =
+            stream::iter(wanted).map(read).buffered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
         for (pg, newest) in lists {
             let Some(Newest { document, .. }) = newest else { continue };
             self.unlisted.remove(&pg);
@@ -158,7 +161,7 @@ impl<'a> VolumeHistory<'a> {
 
     /// Returns the volume's description.
     #[must_use]
-    pub fn about(&self) -> &About {
+    pub fn about(&self) -> &VolumeDescription {
         &self.about
     }
 
@@ -194,9 +197,9 @@ impl<'a> VolumeHistory<'a> {
     }
 
     /// Reconstructs a page as of `point`, which must not exceed [`VolumeHistory::newest_point`].
-    pub async fn page(&self, page: PageId, point: Lsn) -> Result<PastPage, PastError> {
+    pub async fn page(&self, page: PageId, point: Lsn) -> Result<PastPage, PageHistoryError> {
         let listed = self.check_listed(self.about.geometry.pg_of(page));
-        listed.map_err(|error| PastError::Read { page, point, source: ReadError::Archive(error) })?;
+        listed.map_err(|error| PageHistoryError::Read { page, point, source: ReadError::Archive(error) })?;
         match self.groups.get(self.about.geometry.pg_of(page).0 as usize) {
             Some(group) => group.page(page, point, point.min(group.list().archived)).await,
             // The page's protection group was never written.
@@ -206,7 +209,7 @@ impl<'a> VolumeHistory<'a> {
 
     /// Returns the page as of the branch point, for a page that the branch has not modified up to `point`. Returns `None` if only
     /// the origin has that version, and always for copy-on-write branches, which never log most of their pages.
-    pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PastError> {
+    pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PageHistoryError> {
         let copies = self.about.origin.as_ref().is_some_and(|origin| origin.copying != Copying::OnWrite);
         match self.groups.get(self.about.geometry.pg_of(page).0 as usize) {
             Some(group) if copies => group.before_branch(page, point).await,

@@ -21,11 +21,11 @@ use sextant_redo::{
 
 use crate::packed::PackedGroups;
 use crate::region::{RegionChange, Upstream};
-use crate::room::{Place, Room};
+use crate::room::{DiskUsage, PlacementCandidate};
 use crate::state::{AuditRecord, Event, MetaState};
 use crate::{
-    Attended, Candidate, ClusterView, Engines, Grant, MemberChange, MembersPlan, Origin, PgInfo, Switchover,
-    VolumeInfo, WriterInfo,
+    Candidate, CandidateReply, ClusterView, Engines, Grant, MemberChange, MembersPlan, Origin, PgInfo,
+    Switchover, VolumeInfo, WriterInfo,
 };
 
 /// The frame kind of a client's request.
@@ -338,7 +338,7 @@ pub enum Request {
     Room {
         node: NodeId,
         /// The node's disk usage.
-        room: Room,
+        room: DiskUsage,
     },
     /// Reads the disk usage of the storage nodes: [`crate::MetaClient::places`].
     Places,
@@ -496,7 +496,7 @@ pub enum Reply {
     /// The reply to [`Request::Events`], oldest event first.
     Events(Vec<Event>),
     /// The reply to [`Request::Attend`].
-    Attended(Attended),
+    Attended(CandidateReply),
     /// The reply to [`Request::SwitchOver`].
     Switchover(Switchover),
     /// The reply to [`Request::Engines`].
@@ -506,7 +506,7 @@ pub enum Reply {
     /// The reply to [`Request::ChangeMembers`].
     Members(MembersPlan),
     /// The reply to [`Request::Places`].
-    Places(Vec<Place>),
+    Places(Vec<PlacementCandidate>),
     /// The reply to [`Request::AddGroup`].
     Group(PgInfo),
     /// A compact encoding of any reply that contains volumes, for clients that support [`Feature::HeavyLoad`].

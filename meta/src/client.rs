@@ -33,7 +33,7 @@ use tokio::time::Instant;
 use crate::api::{Hello, Reply, Request, StateCopy};
 use crate::process::process_id;
 use crate::{ClusterView, Event, Grant, MetaError, Renewal, Result, VolumeInfo};
-use pool::{Attempt, Overdue, Pool, Registered};
+use pool::{Attempt, Pool, Registered, TimedOutAttempts};
 
 /// How long a call is retried before it fails with [`MetaError::Unavailable`]. This is long enough for several leader elections.
 pub const CALL_DEADLINE: Duration = Duration::from_secs(10);
@@ -167,7 +167,7 @@ impl MetaClient {
             Reply::Done => Ok(()),
             Reply::Heard { rival } => {
                 self.note_rival(node, rival);
-                self.tell_room(node).await;
+                self.report_disk_usage(node).await;
                 Ok(())
             }
             other => Err(unexpected(&other)),
@@ -294,7 +294,7 @@ impl MetaClient {
     /// dropped volumes. Dropping a volume again succeeds. Fails with [`MetaError::LeaseHeld`] while an instance holds the lease;
     /// stop that instance first.
     pub async fn drop_volume(&self, volume: VolumeId) -> Result<()> {
-        match self.verb(Request::DropVolume { volume }).await? {
+        match self.call_as_operator(Request::DropVolume { volume }).await? {
             Reply::Done => Ok(()),
             other => Err(unexpected(&other)),
         }
@@ -376,7 +376,7 @@ impl MetaClient {
         membership: MembershipEpoch,
         old: NodeId,
     ) -> Result<VolumeInfo> {
-        volume_in(self.verb(Request::BeginReplacement { volume, pg, membership, old }).await?)
+        volume_in(self.call_as_operator(Request::BeginReplacement { volume, pg, membership, old }).await?)
     }
 
     /// Records that the replacement `new` has all of its group's durable log. Only the writer may report this: fails with
@@ -412,7 +412,9 @@ impl MetaClient {
         membership: MembershipEpoch,
         (old, new): (NodeId, NodeId),
     ) -> Result<VolumeInfo> {
-        volume_in(self.verb(Request::RevertReplacement { volume, pg, membership, old, new }).await?)
+        volume_in(
+            self.call_as_operator(Request::RevertReplacement { volume, pg, membership, old, new }).await?,
+        )
     }
 
     /// Records the UUID of a metadata member's data folder.
@@ -428,7 +430,7 @@ impl MetaClient {
 
     /// Returns the local view of the member at `addr`, requested on behalf of member `from`. Does not retry.
     pub(crate) async fn hello(&self, addr: SocketAddr, from: u64) -> Result<Hello> {
-        match self.ask(addr, &Request::Hello { from }).await? {
+        match self.call_member(addr, &Request::Hello { from }).await? {
             Reply::Hello(hello) => Ok(hello),
             other => Err(unexpected(&other)),
         }
@@ -436,17 +438,17 @@ impl MetaClient {
 
     /// Returns a snapshot of the state of the member at `addr`. Does not retry.
     pub(crate) async fn state(&self, addr: SocketAddr) -> Result<StateCopy> {
-        match self.ask(addr, &Request::State).await? {
+        match self.call_member(addr, &Request::State).await? {
             Reply::State(copy) => Ok(copy),
             other => Err(unexpected(&other)),
         }
     }
 
     /// Sends a request once to the member at `addr`, which need not be the leader.
-    async fn ask(&self, addr: SocketAddr, request: &Request) -> Result<Reply> {
+    async fn call_member(&self, addr: SocketAddr, request: &Request) -> Result<Reply> {
         match self
             .pool
-            .attempt(addr, request, Instant::now() + ATTEMPT_TIMEOUT, &mut Overdue::default())
+            .attempt(addr, request, Instant::now() + ATTEMPT_TIMEOUT, &mut TimedOutAttempts::default())
             .await
         {
             Attempt::Answered(answer) => answer,
@@ -468,7 +470,7 @@ impl MetaClient {
     /// Sends a request to the current leader, retrying until it answers or the deadline passes.
     fn call<'a>(&'a self, request: &'a Request) -> BoxFuture<'a, Result<Reply>> {
         Box::pin(async move {
-            let mut overdue = Overdue::default();
+            let mut overdue = TimedOutAttempts::default();
             let answer = self.ask_leader(request, &mut overdue).await;
             // A late lease renewal is harmless, so let it finish in the background. Other requests, such as a writer candidate's,
             // must not outlive the call.
@@ -479,7 +481,7 @@ impl MetaClient {
         })
     }
 
-    async fn ask_leader(&self, request: &Request, overdue: &mut Overdue) -> Result<Reply> {
+    async fn ask_leader(&self, request: &Request, overdue: &mut TimedOutAttempts) -> Result<Reply> {
         let deadline = Instant::now() + self.deadline;
         let mut pause = PAUSE.0;
         let mut redirects = 0;
@@ -488,7 +490,7 @@ impl MetaClient {
             let limit = deadline.min(Instant::now() + self.attempt);
             let reason = match self.pool.attempt(addr, request, limit, overdue).await {
                 Attempt::Answered(Err(MetaError::NotLeader { leader })) => {
-                    self.pool.follow(addr, leader);
+                    self.pool.record_leader_hint(addr, leader);
                     redirects += 1;
                     // Follow a leader hint immediately, but back off on every third redirect in case two members point at each
                     // other.
@@ -498,12 +500,12 @@ impl MetaClient {
                     format!("{addr} does not lead, and no leader is known")
                 }
                 Attempt::Answered(Err(MetaError::Unavailable { reason })) => {
-                    self.pool.follow(addr, None);
+                    self.pool.record_leader_hint(addr, None);
                     format!("{addr}: {reason}")
                 }
                 Attempt::Answered(answer) => return answer,
                 Attempt::Failed(reason) => {
-                    self.pool.follow(addr, None);
+                    self.pool.record_leader_hint(addr, None);
                     format!("{addr}: {reason}")
                 }
             };

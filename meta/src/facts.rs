@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use sextant_redo::{NodeId, VolumeId};
 
-use crate::replacement::Heard;
+use crate::replacement::NodeLiveness;
 use crate::state::{Event, MetaState, PgRecord, VolumeRecord};
 
 /// How long a process must be unresponsive before it is recorded as silent.
@@ -23,13 +23,13 @@ pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(3);
 const GROUP: &str = "protection group ";
 /// How many protection groups per volume are always recorded. Later groups are recorded only after their members change, because
 /// thousands of them would push all other events out.
-const GROUPS_TOLD: usize = 64;
+const GROUPS_ALWAYS_RECORDED: usize = 64;
 
 /// Whether a process is alive; `None` if the leader has not observed it long enough to know.
-pub(crate) type Life = Option<bool>;
+pub(crate) type Liveness = Option<bool>;
 
 /// Determines liveness from whether this leader has heard from the process, and for how long the process has been silent.
-pub(crate) fn life(is_heard: bool, silence: Duration) -> Life {
+pub(crate) fn liveness_from_silence(is_heard: bool, silence: Duration) -> Liveness {
     match silence >= SILENT_AFTER {
         true => Some(false),
         false => is_heard.then_some(true),
@@ -38,15 +38,15 @@ pub(crate) fn life(is_heard: bool, silence: Duration) -> Life {
 
 /// The leader's in-memory observations of which processes are alive.
 #[derive(Debug, Default)]
-pub(crate) struct Hearing {
+pub(crate) struct LeaderObservations {
     /// The leader's member ID and Raft term.
     pub(crate) leader: (u64, u64),
     /// The address and liveness of each metadata member.
-    pub(crate) members: BTreeMap<u64, (SocketAddr, Life)>,
+    pub(crate) members: BTreeMap<u64, (SocketAddr, Liveness)>,
     /// The liveness of the storage nodes.
-    pub(crate) nodes: Heard,
+    pub(crate) nodes: NodeLiveness,
     /// The liveness of each volume's writer.
-    pub(crate) writers: BTreeMap<VolumeId, Life>,
+    pub(crate) writers: BTreeMap<VolumeId, Liveness>,
     /// A description of each volume's last change of writer, if this leader decided it.
     pub(crate) takeovers: BTreeMap<VolumeId, String>,
     /// The standby engines of each volume; `None` if this leader has not been in office long enough to know them all.
@@ -89,14 +89,14 @@ pub fn renamed_at_ms(events: &[Event], volume: VolumeId, name: &str) -> Option<u
 }
 
 /// Returns the current facts, keyed by subject.
-pub(crate) fn gather(state: &MetaState, hearing: &Hearing) -> BTreeMap<String, String> {
+pub(crate) fn current_facts(state: &MetaState, hearing: &LeaderObservations) -> BTreeMap<String, String> {
     let mut facts = BTreeMap::new();
     let (leader, term) = hearing.leader;
     facts.insert("metadata leader".to_owned(), format!("member {leader}, term {term}"));
     if !state.level.is_zero() {
         facts.insert("cluster".to_owned(), format!("uses level {}, older builds are refused", state.level));
     }
-    let mut living = |subject: String, life: Life, up: String, silent: String| {
+    let mut living = |subject: String, life: Liveness, up: String, silent: String| {
         let now = match life {
             Some(true) => Some(up),
             Some(false) => Some(silent),
@@ -153,20 +153,20 @@ pub(crate) fn gather(state: &MetaState, hearing: &Hearing) -> BTreeMap<String, S
                 .filter(|(subject, _)| exists(subject))
                 .map(|(subject, fact)| (subject.clone(), fact.clone())),
         );
-        facts.extend(of_volume(*id, volume));
+        facts.extend(volume_facts(*id, volume));
     }
     facts
 }
 
-fn node_life(heard: &Heard, node: NodeId) -> Life {
+fn node_life(heard: &NodeLiveness, node: NodeId) -> Liveness {
     match heard.silent.get(&node) {
-        Some(silence) => life(false, *silence),
+        Some(silence) => liveness_from_silence(false, *silence),
         None => heard.alive.contains(&node).then_some(true),
     }
 }
 
 /// Returns the facts about a volume: that it exists, and which nodes hold its segments.
-fn of_volume(id: VolumeId, volume: &VolumeRecord) -> impl Iterator<Item = (String, String)> {
+fn volume_facts(id: VolumeId, volume: &VolumeRecord) -> impl Iterator<Item = (String, String)> {
     let name = &volume.name;
     let mut text = format!("protection groups: {}", volume.pgs.len());
     if let Some(origin) = &volume.origin {
@@ -183,7 +183,7 @@ fn of_volume(id: VolumeId, volume: &VolumeRecord) -> impl Iterator<Item = (Strin
     let group = move |(pg, group): (usize, &PgRecord)| {
         (format!("{GROUP}{pg} of volume \"{name}\""), describe_members(group))
     };
-    let is_told = |(pg, group): &(usize, &PgRecord)| *pg < GROUPS_TOLD || group.membership.0 > 1;
+    let is_told = |(pg, group): &(usize, &PgRecord)| *pg < GROUPS_ALWAYS_RECORDED || group.membership.0 > 1;
     std::iter::once(there).chain(volume.pgs.iter().enumerate().filter(is_told).map(group))
 }
 
@@ -216,12 +216,12 @@ mod tests {
     }
 
     fn node_at(state: &MetaState, silence: Option<u64>) -> Option<String> {
-        let mut hearing = Hearing::default();
+        let mut hearing = LeaderObservations::default();
         match silence {
             None => _ = hearing.nodes.alive.insert(NodeId(2)),
             Some(s) => _ = hearing.nodes.silent.insert(NodeId(2), Duration::from_secs(s)),
         }
-        gather(state, &hearing).remove("storage node 2")
+        current_facts(state, &hearing).remove("storage node 2")
     }
 
     #[test]
@@ -245,7 +245,8 @@ mod tests {
         let origin = Some(crate::Origin { archive, cluster, volume: VolumeId(5), lsn, copying });
         state.volumes.insert(VolumeId(5), volume("main"));
         state.volumes.insert(VolumeId(6), VolumeRecord { origin, ..volume("new") });
-        let told = |state: &MetaState, name| gather(state, &Hearing::default()).remove(name);
+        let told =
+            |state: &MetaState, name| current_facts(state, &LeaderObservations::default()).remove(name);
         let branch = "protection groups: 0; a branch of volume 5 at LSN 500";
         assert_eq!(told(&state, "volume \"new\"").as_deref(), Some(branch));
         let epoch = sextant_redo::VolumeEpoch(3);
@@ -258,7 +259,8 @@ mod tests {
             let names = waiting.map(|names| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>());
             let waiting =
                 names.map(|names| BTreeMap::from_iter((!names.is_empty()).then_some((VolumeId(5), names))));
-            gather(state, &Hearing { waiting, ..Hearing::default() }).remove("replicas of volume \"new\"")
+            current_facts(state, &LeaderObservations { waiting, ..LeaderObservations::default() })
+                .remove("replicas of volume \"new\"")
         };
         assert_eq!(replicas(&state, Some(&["b", "c"])).as_deref(), Some("b, c"));
         state.history.facts.insert("replicas of volume \"new\"".to_owned(), "b".to_owned());

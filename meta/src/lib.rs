@@ -61,6 +61,6 @@ pub use server::run;
 pub use sextant_redo::Origin;
 pub use state::{AuditClass, AuditRecord, Encryption, Event};
 pub use types::{
-    Attended, Candidate, ClusterView, Engines, Grant, Member, MemberChange, MembersPlan, MetaMember,
+    Candidate, CandidateReply, ClusterView, Engines, Grant, Member, MemberChange, MembersPlan, MetaMember,
     NodeInfo, PgInfo, Renewal, Replacement, Standby, Switchover, VolumeInfo, WriterInfo,
 };

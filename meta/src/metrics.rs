@@ -33,25 +33,25 @@ pub(crate) struct Metrics {
     /// The number of storage nodes with a recent heartbeat (leader only).
     pub(crate) nodes_alive: IntGauge,
     /// Whether each storage node is alive (leader only).
-    pub(crate) node_up: Series,
+    pub(crate) node_up: GaugeFamily,
     /// The number of segments on each storage node (leader only).
-    pub(crate) node_segments: Series,
+    pub(crate) node_segments: GaugeFamily,
     /// Whether each metadata member is alive (leader only).
-    pub(crate) member_up: Series,
+    pub(crate) member_up: GaugeFamily,
     /// Whether each volume's writer is renewing its lease (leader only).
-    pub(crate) writer_up: Series,
+    pub(crate) writer_up: GaugeFamily,
     /// The time since each volume's writer last renewed its lease (leader only).
-    pub(crate) lease_age: Series,
+    pub(crate) lease_age: GaugeFamily,
     /// The current epoch of each volume (leader only).
-    pub(crate) volume_epoch: Series,
+    pub(crate) volume_epoch: GaugeFamily,
     /// The number of failovers of each volume in the last ten minutes (leader only).
-    pub(crate) recent_failovers: Series,
+    pub(crate) recent_failovers: GaugeFamily,
     /// For each volume, the lowest number of live segments in any of its protection groups (leader only).
-    pub(crate) copies_up_min: Series,
+    pub(crate) copies_up_min: GaugeFamily,
     /// The number of segment replacement steps that this member started automatically.
     pub(crate) replacements: IntCounterVec,
     /// The number of connections closed because they sent invalid frames.
-    pub(crate) garbage: IntCounter,
+    pub(crate) invalid_frame_connections: IntCounter,
 }
 
 /// The process-wide instance of the metrics.
@@ -60,18 +60,18 @@ pub(crate) static METRICS: LazyLock<Metrics> = LazyLock::new(|| {
 });
 
 /// A family of labeled gauges whose label sets can appear and disappear, such as one gauge per storage node.
-pub(crate) struct Series {
+pub(crate) struct GaugeFamily {
     gauges: IntGaugeVec,
     shown: Mutex<BTreeSet<Vec<String>>>,
 }
 
-impl Series {
-    fn new(name: &str, help: &str, labels: &[&str]) -> prometheus::Result<Series> {
-        Ok(Series { gauges: register_int_gauge_vec!(name, help, labels)?, shown: Mutex::default() })
+impl GaugeFamily {
+    fn new(name: &str, help: &str, labels: &[&str]) -> prometheus::Result<GaugeFamily> {
+        Ok(GaugeFamily { gauges: register_int_gauge_vec!(name, help, labels)?, shown: Mutex::default() })
     }
 
     /// Sets the gauges with these labels, and removes all others.
-    pub(crate) fn show(&self, values: impl IntoIterator<Item = (Vec<String>, i64)>) {
+    pub(crate) fn set_all(&self, values: impl IntoIterator<Item = (Vec<String>, i64)>) {
         let mut now = BTreeSet::new();
         for (labels, value) in values {
             self.gauges.with_label_values(&labels).set(value);
@@ -126,42 +126,42 @@ impl Metrics {
                 "sextant_meta_nodes_alive",
                 "Storage nodes whose heartbeat is fresh, at the leader"
             )?,
-            node_up: Series::new(
+            node_up: GaugeFamily::new(
                 "sextant_meta_node_up",
                 "1 for a storage node whose heartbeat is fresh, else 0, at the leader",
                 &["node", "az"],
             )?,
-            node_segments: Series::new(
+            node_segments: GaugeFamily::new(
                 "sextant_meta_node_segments",
                 "Segments that are placed on a storage node, at the leader",
                 &["node", "az"],
             )?,
-            member_up: Series::new(
+            member_up: GaugeFamily::new(
                 "sextant_meta_member_up",
                 "1 for a metadata member that answers the leader, else 0, at the leader",
                 &["member"],
             )?,
-            writer_up: Series::new(
+            writer_up: GaugeFamily::new(
                 "sextant_meta_writer_up",
                 "1 for a volume whose engine renews its lease, else 0, at the leader. Missing: no engine has it open",
                 &["volume", "engine"],
             )?,
-            lease_age: Series::new(
+            lease_age: GaugeFamily::new(
                 "sextant_meta_lease_age_seconds",
                 "How long ago a volume's engine renewed its lease, at the leader",
                 &["volume"],
             )?,
-            volume_epoch: Series::new(
+            volume_epoch: GaugeFamily::new(
                 "sextant_meta_volume_epoch",
                 "Newest epoch granted for a volume, at the leader",
                 &["volume"],
             )?,
-            recent_failovers: Series::new(
+            recent_failovers: GaugeFamily::new(
                 "sextant_meta_recent_failovers",
                 "Times in the last ten minutes that the volume went to another engine because a lease lapsed",
                 &["volume"],
             )?,
-            copies_up_min: Series::new(
+            copies_up_min: GaugeFamily::new(
                 "sextant_meta_copies_up_min",
                 "Lowest number of copies on live storage nodes in any protection group, by volume, at the leader",
                 &["volume"],
@@ -171,7 +171,7 @@ impl Metrics {
                 "Segment replacement steps that this member started automatically, by step",
                 &["step"]
             )?,
-            garbage: register_int_counter!(
+            invalid_frame_connections: register_int_counter!(
                 "sextant_meta_garbage_connections_total",
                 "Connections closed because they sent invalid frames"
             )?,
@@ -185,17 +185,17 @@ mod tests {
 
     #[test]
     fn what_is_gone_is_not_shown() {
-        let series = Series::new("sextant_meta_test_up", "Of this test", &["node"]).expect("new");
+        let series = GaugeFamily::new("sextant_meta_test_up", "Of this test", &["node"]).expect("new");
         let shown = || {
             let families = prometheus::core::Collector::collect(&series.gauges);
             let metrics = families.iter().flat_map(|family| family.get_metric());
             metrics.map(|metric| metric.get_gauge().get_value()).sum::<f64>()
         };
-        series.show([(vec!["1".to_owned()], 1), (vec!["2".to_owned()], 1)]);
+        series.set_all([(vec!["1".to_owned()], 1), (vec!["2".to_owned()], 1)]);
         assert_eq!(shown(), 2.0);
-        series.show([(vec!["2".to_owned()], 1)]);
+        series.set_all([(vec!["2".to_owned()], 1)]);
         assert_eq!(shown(), 1.0);
-        series.show([]);
+        series.set_all([]);
         assert_eq!(shown(), 0.0);
     }
 }

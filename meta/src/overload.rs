@@ -42,16 +42,16 @@ const HALF_LIFE: Duration = Duration::from_secs(60);
 
 /// Tracks this process's scheduling delay, measured by how late its timers fire.
 #[derive(Debug, Default)]
-pub(crate) struct Scheduling {
+pub(crate) struct SchedulingDelay {
     /// When each late timer fired, and how late it was, oldest first.
     late: VecDeque<(Moment, Duration)>,
     /// How long this process has run without a message from a leader; `None` before the first message.
     leader_silence: Option<Duration>,
 }
 
-impl Scheduling {
+impl SchedulingDelay {
     /// Records that the [`PROBE`] timer fired `lateness` after its due time.
-    pub(crate) fn probed(&mut self, lateness: Duration, now: Moment) {
+    pub(crate) fn record_probe(&mut self, lateness: Duration, now: Moment) {
         while self.late.pop_front_if(|(at, _)| now >= *at + WINDOW).is_some() {}
         if lateness >= LATE {
             self.late.push_back((now, lateness));
@@ -68,7 +68,7 @@ impl Scheduling {
 
     /// Returns the earliest time at which a lease that expired at `lapsed` may be attributed to its writer rather than to this
     /// process's own delays.
-    pub(crate) fn excuses_until(&self, lapsed: Moment) -> Moment {
+    pub(crate) fn failover_grace_until(&self, lapsed: Moment) -> Moment {
         let paused = self.late.iter().rev().find(|(_, lateness)| *lateness >= CATCH_UP);
         let caught_up = paused.map_or(lapsed, |(at, _)| (*at + CATCH_UP).min(lapsed + DELAY_MAX));
         caught_up.max(lapsed + self.allowance())
@@ -80,7 +80,7 @@ impl Scheduling {
     }
 
     /// Whether this member may start an election once Raft's own timeout has passed.
-    pub(crate) fn may_stand(&self) -> bool {
+    pub(crate) fn may_start_election(&self) -> bool {
         self.leader_silence.is_none_or(|silence| silence >= LEADER_SILENCE.max(self.allowance()))
     }
 }
@@ -117,7 +117,7 @@ impl WriterRecord {
 
     /// Records a renewal by the current writer. Returns true for a false alarm: the lease had expired although the writer is
     /// alive.
-    pub(crate) fn renews(&mut self, epoch: VolumeEpoch, lease: Duration, now: Moment) -> bool {
+    pub(crate) fn record_renewal(&mut self, epoch: VolumeEpoch, lease: Duration, now: Moment) -> bool {
         let gap = self.gap(epoch, now).unwrap_or_default();
         self.renewed = Some((epoch, now));
         if gap >= lease * 4 / 5 {
@@ -128,14 +128,19 @@ impl WriterRecord {
 
     /// Records a renewal attempt by a writer that was already replaced. Returns true if that shows a false alarm. On an idle
     /// machine it does not, because a paused or partitioned writer had to be replaced.
-    pub(crate) fn returns(&mut self, epoch: VolumeEpoch, is_overloaded: bool, now: Moment) -> bool {
+    pub(crate) fn record_fenced_renewal(
+        &mut self,
+        epoch: VolumeEpoch,
+        is_overloaded: bool,
+        now: Moment,
+    ) -> bool {
         let gap = self.gap(epoch, now).filter(|_| is_overloaded || !self.back_off(now).is_zero());
         gap.inspect(|gap| self.raise((*gap * 3).max(self.back_off(now) * 2), now)).is_some()
     }
 
     /// Records that a storage node saw the durable point of the writer of `epoch` rise at time `at`. The resulting protection is
     /// shorter than the remainder of a punctually renewed lease, so it never delays the failover from a dead writer.
-    pub(crate) fn commits(&mut self, epoch: VolumeEpoch, lease: Duration, at: Moment) {
+    pub(crate) fn record_commit_report(&mut self, epoch: VolumeEpoch, lease: Duration, at: Moment) {
         self.protected = self.protected.max(Some((epoch, at + lease * 3 / 5)));
     }
 
@@ -159,21 +164,21 @@ mod tests {
     }
 
     /// Runs the probe `count` times with the given lateness, and returns the resulting time.
-    fn probe(scheduling: &mut Scheduling, mut now: Moment, count: u32, lateness: Duration) -> Moment {
+    fn probe(scheduling: &mut SchedulingDelay, mut now: Moment, count: u32, lateness: Duration) -> Moment {
         for _ in 0..count {
             now += PROBE + lateness;
-            scheduling.probed(lateness, now);
+            scheduling.record_probe(lateness, now);
         }
         now
     }
 
     #[test]
     fn overload_lengthens_timeouts_until_it_ends() {
-        let mut scheduling = Scheduling::default();
+        let mut scheduling = SchedulingDelay::default();
         let now = probe(&mut scheduling, ms(0), 100, ms(10));
-        assert_eq!(scheduling.excuses_until(now), now);
+        assert_eq!(scheduling.failover_grace_until(now), now);
         let now = probe(&mut scheduling, now, 4, ms(80));
-        assert_eq!(scheduling.excuses_until(now), now + ms(2000));
+        assert_eq!(scheduling.failover_grace_until(now), now + ms(2000));
         let now = probe(&mut scheduling, now, 4, ms(2000));
         assert_eq!(scheduling.allowance(), DELAY_MAX);
         probe(&mut scheduling, now, 200, ms(0));
@@ -182,48 +187,48 @@ mod tests {
 
     #[test]
     fn a_pause_of_this_process_is_not_blamed_on_others() {
-        let mut scheduling = Scheduling::default();
-        assert!(scheduling.may_stand(), "a new group needs an election");
+        let mut scheduling = SchedulingDelay::default();
+        assert!(scheduling.may_start_election(), "a new group needs an election");
         scheduling.leader_heard();
         let now = probe(&mut scheduling, ms(0), 1, ms(5000));
-        assert!(!scheduling.may_stand());
-        assert_eq!(scheduling.excuses_until(ms(500)), now + CATCH_UP);
-        assert_eq!(scheduling.excuses_until(now + ms(400)), now + ms(400), "one pause is no overload");
+        assert!(!scheduling.may_start_election());
+        assert_eq!(scheduling.failover_grace_until(ms(500)), now + CATCH_UP);
+        assert_eq!(scheduling.failover_grace_until(now + ms(400)), now + ms(400), "one pause is no overload");
         probe(&mut scheduling, now, 19, ms(0));
-        assert!(scheduling.may_stand());
+        assert!(scheduling.may_start_election());
     }
 
     #[test]
     fn an_overloaded_follower_waits_longer_for_its_leader_but_not_for_ever() {
-        let mut scheduling = Scheduling::default();
+        let mut scheduling = SchedulingDelay::default();
         scheduling.leader_heard();
         let now = probe(&mut scheduling, ms(0), 60, ms(200));
-        assert!(!scheduling.may_stand());
+        assert!(!scheduling.may_start_election());
         probe(&mut scheduling, now, 40, ms(200));
-        assert!(scheduling.may_stand());
+        assert!(scheduling.may_start_election());
     }
 
     #[test]
     fn a_false_alarm_causes_a_back_off_that_fades() {
         let mut record = WriterRecord::default();
-        assert!(!record.renews(E, LEASE, ms(1000)) && !record.renews(E, LEASE, ms(1250)));
+        assert!(!record.record_renewal(E, LEASE, ms(1000)) && !record.record_renewal(E, LEASE, ms(1250)));
         assert_eq!(record.lost_at(E, ms(1750)), ms(1750));
-        assert!(!record.renews(E, LEASE, ms(1700)), "it was late, but in time");
+        assert!(!record.record_renewal(E, LEASE, ms(1700)), "it was late, but in time");
         assert_eq!(record.lost_at(E, ms(2200)), ms(2200 + 1350));
-        assert!(record.renews(E, LEASE, ms(2700)));
+        assert!(record.record_renewal(E, LEASE, ms(2700)));
         assert_eq!(record.lost_at(E, ms(3200)), ms(3200 + 3000));
         assert_eq!(record.lost_at(VolumeEpoch(5), ms(70_000)), ms(70_000 + 1500));
-        assert!(!record.renews(E, LEASE, ms(300_000)), "an outage is no overload");
+        assert!(!record.record_renewal(E, LEASE, ms(300_000)), "an outage is no overload");
         assert_eq!(record.lost_at(E, ms(300_500)), ms(300_500));
     }
 
     #[test]
     fn a_replaced_writer_that_returns_is_a_false_alarm_only_under_overload() {
         let mut record = WriterRecord::default();
-        record.renews(E, LEASE, ms(1000));
-        assert!(!record.returns(E, false, ms(2000)));
+        record.record_renewal(E, LEASE, ms(1000));
+        assert!(!record.record_fenced_renewal(E, false, ms(2000)));
         assert_eq!(record.lost_at(VolumeEpoch(5), ms(3000)), ms(3000));
-        assert!(record.returns(E, true, ms(2000)));
+        assert!(record.record_fenced_renewal(E, true, ms(2000)));
         assert_eq!(record.lost_at(VolumeEpoch(5), ms(3000)), ms(6000));
     }
 
@@ -231,10 +236,10 @@ mod tests {
     fn a_writer_that_commits_is_kept_and_a_dead_one_no_longer_than_its_lease() {
         let mut record = WriterRecord::default();
         // The writer dies just before its next renewal is due.
-        record.commits(E, LEASE, LEASE / 3);
+        record.record_commit_report(E, LEASE, LEASE / 3);
         assert_eq!(record.lost_at(E, LEASE), LEASE);
-        record.commits(E, LEASE, ms(9000));
-        record.commits(VolumeEpoch(3), LEASE, ms(9900));
+        record.record_commit_report(E, LEASE, ms(9000));
+        record.record_commit_report(VolumeEpoch(3), LEASE, ms(9900));
         assert_eq!(record.lost_at(E, LEASE), ms(9300));
         assert_eq!(record.lost_at(VolumeEpoch(5), LEASE), LEASE);
     }

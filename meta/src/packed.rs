@@ -8,7 +8,7 @@ use sextant_redo::{NodeId, PgId};
 
 use crate::PgInfo;
 use crate::api::Reply;
-use crate::{Attended, VolumeInfo};
+use crate::{CandidateReply, VolumeInfo};
 
 /// The maximum number of groups to unpack; a higher count is treated as corruption.
 const GROUPS_MAX: u64 = 1 << 22;
@@ -67,7 +67,7 @@ impl Reply {
         match self {
             Reply::Cluster(view) => &mut view.volumes,
             Reply::Volume(volume) => std::slice::from_mut(volume),
-            Reply::Grant(grant) | Reply::Attended(Attended::Granted(grant)) => {
+            Reply::Grant(grant) | Reply::Attended(CandidateReply::Granted(grant)) => {
                 std::slice::from_mut(&mut grant.volume)
             }
             _ => &mut [],

@@ -15,9 +15,9 @@ use std::time::Duration;
 use sextant_redo::{Level, NodeId, VolumeEpoch, VolumeId};
 
 use crate::lease::Moment;
-use crate::replacement::Heard;
-use crate::rivals::Rivals;
-use crate::room::Room;
+use crate::replacement::NodeLiveness;
+use crate::rivals::DuplicateNodes;
+use crate::room::DiskUsage;
 use crate::state::{MetaState, NodeRecord};
 use crate::{MetaError, Result, Standby};
 
@@ -32,12 +32,12 @@ const STANDBY: Duration = Duration::from_secs(10);
 /// The leader's record of live storage nodes and engines, and of their feature levels.
 #[derive(Debug, Default)]
 pub(crate) struct Presence {
-    nodes: BTreeMap<NodeId, Said>,
-    rivals: Rivals,
+    nodes: BTreeMap<NodeId, LastContact>,
+    rivals: DuplicateNodes,
     /// Processes that recently asked to join: storage nodes by data folder UUID, engines by name.
-    joining: BTreeMap<String, Said>,
+    joining: BTreeMap<String, LastContact>,
     /// The last disk usage that each storage node reported.
-    rooms: BTreeMap<NodeId, Room>,
+    disk_usage: BTreeMap<NodeId, DiskUsage>,
     /// Standby engines by volume and instance name, with the time of their last request.
     standbys: BTreeMap<(VolumeId, String), (Standby, Moment)>,
     /// The epoch and feature level of the newest writer seen for each volume.
@@ -48,7 +48,7 @@ pub(crate) struct Presence {
 
 /// The time, feature level and process ID of the last message from a process.
 #[derive(Clone, Copy, Debug)]
-struct Said {
+struct LastContact {
     at: Moment,
     level: Level,
     /// The sender's process ID, if it sent one.
@@ -58,7 +58,7 @@ struct Said {
 impl Presence {
     /// Checks whether a process may register as the known node `node`. Fails while another process serves as that node at another
     /// address. `led` is when this member became the leader.
-    pub(crate) fn claim(
+    pub(crate) fn check_registration(
         &mut self,
         (node, record): (NodeId, &NodeRecord),
         (process, addr): (Option<u64>, SocketAddr),
@@ -76,13 +76,13 @@ impl Presence {
 
     /// Records a node's registration, which also counts as a heartbeat.
     pub(crate) fn registered(&mut self, node: NodeId, process: Option<u64>, level: Level, now: Moment) {
-        self.nodes.insert(node, Said { at: now, level, process });
+        self.nodes.insert(node, LastContact { at: now, level, process });
     }
 
     /// Records a heartbeat, which may include the sender's process ID and registered address. Returns the address of any other
     /// process that claims to be the same node. A node whose build is too old is rejected and does not count as alive, so that it
     /// is not chosen for new segments.
-    pub(crate) fn beat(
+    pub(crate) fn record_heartbeat(
         &mut self,
         (node, record): (NodeId, &NodeRecord),
         process: Option<(u64, SocketAddr)>,
@@ -97,18 +97,18 @@ impl Presence {
                 record.addr
             )));
         }
-        self.nodes.insert(node, Said { at: now, level, process: process.map(|(process, _)| process) });
-        Ok(self.rivals.beat(node, now))
+        self.nodes.insert(node, LastContact { at: now, level, process: process.map(|(process, _)| process) });
+        Ok(self.rivals.record_heartbeat(node, now))
     }
 
     /// Records the disk usage that a node reported.
-    pub(crate) fn has_room(&mut self, node: NodeId, room: Room) {
-        self.rooms.insert(node, room);
+    pub(crate) fn record_disk_usage(&mut self, node: NodeId, room: DiskUsage) {
+        self.disk_usage.insert(node, room);
     }
 
     /// Returns the disk usage of the nodes that have reported it.
-    pub(crate) fn rooms(&self) -> BTreeMap<NodeId, Room> {
-        self.rooms.clone()
+    pub(crate) fn disk_usage(&self) -> BTreeMap<NodeId, DiskUsage> {
+        self.disk_usage.clone()
     }
 
     /// Returns the nodes with a recent heartbeat.
@@ -123,16 +123,16 @@ impl Presence {
     }
 
     /// Classifies every registered node as alive or silent. `led` is when this member became the leader.
-    pub(crate) fn heard(&self, state: &MetaState, led: Moment, now: Moment) -> Heard {
+    pub(crate) fn node_liveness(&self, state: &MetaState, led: Moment, now: Moment) -> NodeLiveness {
         let last = |node: &NodeId| (*node, self.nodes.get(node).map(|said| said.at));
-        Heard::judge(state.nodes.keys().map(last), led, now, ALIVE)
+        NodeLiveness::judge(state.nodes.keys().map(last), led, now, ALIVE)
     }
 
     /// Admits a storage node or writer, unless its build's `level` is below the level `used` by the cluster.
     pub(crate) fn admit(&mut self, who: &str, level: Level, used: Level, now: Moment) -> Result<()> {
         self.check_build(level, used)?;
         self.joining.retain(|_, said| now.saturating_sub(said.at) < JOINING);
-        self.joining.insert(who.to_owned(), Said { at: now, level, process: None });
+        self.joining.insert(who.to_owned(), LastContact { at: now, level, process: None });
         Ok(())
     }
 
@@ -148,13 +148,13 @@ impl Presence {
     }
 
     /// Records a standby: an engine that was denied a volume because another engine is its writer.
-    pub(crate) fn waits(&mut self, standby: Standby, now: Moment) {
+    pub(crate) fn record_standby(&mut self, standby: Standby, now: Moment) {
         self.standbys.retain(|_, (_, at)| now.saturating_sub(*at) < STANDBY);
         self.standbys.insert((standby.volume, standby.instance.clone()), (standby, now));
     }
 
     /// Removes a standby, because it has acquired the volume or disconnected.
-    pub(crate) fn waits_no_longer(&mut self, volume: VolumeId, instance: &str) {
+    pub(crate) fn remove_standby(&mut self, volume: VolumeId, instance: &str) {
         self.standbys.remove(&(volume, instance.to_owned()));
     }
 
@@ -165,7 +165,7 @@ impl Presence {
     }
 
     /// Records the feature level of the writer that was granted or has renewed `epoch`.
-    pub(crate) fn writes(&mut self, volume: VolumeId, epoch: VolumeEpoch, level: Level) {
+    pub(crate) fn record_writer(&mut self, volume: VolumeId, epoch: VolumeEpoch, level: Level) {
         let entry = self.writers.entry(volume).or_insert((epoch, level));
         if epoch >= entry.0 {
             *entry = (epoch, level);
@@ -178,8 +178,13 @@ impl Presence {
     }
 
     /// Approves `level` as the cluster's feature level, or describes a process that prevents it.
-    pub(crate) fn decide(&mut self, level: Level, state: &MetaState, now: Moment) -> Result<(), String> {
-        match self.behind(level, state, now) {
+    pub(crate) fn approve_level(
+        &mut self,
+        level: Level,
+        state: &MetaState,
+        now: Moment,
+    ) -> Result<(), String> {
+        match self.find_level_blocker(level, state, now) {
             Some(who) => Err(who),
             None => {
                 self.decided = self.decided.max(level);
@@ -190,7 +195,7 @@ impl Presence {
 
     /// Describes a storage node or engine that is not known to support `level`, if there is one. Silent nodes without segments and
     /// engines that released their volume are ignored: if they return with an old build, they are rejected.
-    fn behind(&self, level: Level, state: &MetaState, now: Moment) -> Option<String> {
+    fn find_level_blocker(&self, level: Level, state: &MetaState, now: Moment) -> Option<String> {
         let old = |known: Level| format!("runs a build that knows level {known}");
         let holds_copies = state.segments_per_node();
         for (id, node) in &state.nodes {
@@ -214,13 +219,13 @@ impl Presence {
             let (name, instance, at) = (&volume.name, &writer.instance, &writer.advertise);
             return Some(format!("engine {instance} at {at}, the last to open volume \"{name}\", {why}"));
         }
-        let joins = |said: &&Said| said.level < level && now.saturating_sub(said.at) < JOINING;
+        let joins = |said: &&LastContact| said.level < level && now.saturating_sub(said.at) < JOINING;
         let (who, said) = self.joining.iter().find(|(_, said)| joins(said))?;
         Some(format!("{who}, which asked to join a moment ago, {}", old(said.level)))
     }
 }
 
-impl Said {
+impl LastContact {
     fn is_fresh(&self, now: Moment) -> bool {
         now.saturating_sub(self.at) < ALIVE
     }
@@ -263,9 +268,9 @@ mod tests {
     fn heard(state: &MetaState, volume: VolumeId) -> Presence {
         let mut presence = Presence::default();
         for (id, record) in state.nodes.iter().take(6) {
-            presence.beat((*id, record), None, (NEW, OLD), at(10)).unwrap();
+            presence.record_heartbeat((*id, record), None, (NEW, OLD), at(10)).unwrap();
         }
-        presence.writes(volume, VolumeEpoch(1), NEW);
+        presence.record_writer(volume, VolumeEpoch(1), NEW);
         presence
     }
 
@@ -273,17 +278,17 @@ mod tests {
     fn silence_means_old_where_it_matters() {
         let (state, volume) = cluster();
         assert_eq!(
-            heard(&state, volume).decide(NEW, &state, at(11)),
+            heard(&state, volume).approve_level(NEW, &state, at(11)),
             Ok(()),
             "a node without copies may be gone"
         );
-        let late = heard(&state, volume).decide(NEW, &state, at(60)).unwrap_err();
+        let late = heard(&state, volume).approve_level(NEW, &state, at(60)).unwrap_err();
         assert!(late.contains("storage node 2") && late.contains("silent"), "{late}");
         let mut presence = heard(&state, volume);
-        presence.writes(volume, VolumeEpoch(1), OLD);
-        assert!(presence.decide(NEW, &state, at(11)).unwrap_err().contains("engine e at db:1"));
+        presence.record_writer(volume, VolumeEpoch(1), OLD);
+        assert!(presence.approve_level(NEW, &state, at(11)).unwrap_err().contains("engine e at db:1"));
         let mut unheard = Presence { writers: BTreeMap::new(), ..heard(&state, volume) };
-        assert!(unheard.decide(NEW, &state, at(11)).unwrap_err().contains("silent"));
+        assert!(unheard.approve_level(NEW, &state, at(11)).unwrap_err().contains("silent"));
     }
 
     #[test]
@@ -296,14 +301,14 @@ mod tests {
             tier: Some(1),
         };
         let mut presence = Presence::default();
-        presence.waits(standby("b"), at(1));
-        presence.waits(standby("c"), at(5));
+        presence.record_standby(standby("b"), at(1));
+        presence.record_standby(standby("c"), at(5));
         let names = |presence: &Presence, s| {
             presence.standbys(at(s)).into_iter().map(|standby| standby.instance).collect::<Vec<_>>()
         };
         assert_eq!(names(&presence, 6), ["b", "c"]);
         assert_eq!(names(&presence, 12), ["c"]);
-        presence.waits_no_longer(VolumeId(20), "c");
+        presence.remove_standby(VolumeId(20), "c");
         assert!(names(&presence, 6) == ["b"]);
     }
 
@@ -312,15 +317,15 @@ mod tests {
         let (state, volume) = cluster();
         let mut first = heard(&state, volume);
         first.admit("engine late", OLD, OLD, at(10)).unwrap();
-        assert!(first.decide(NEW, &state, at(11)).unwrap_err().contains("engine late"));
+        assert!(first.approve_level(NEW, &state, at(11)).unwrap_err().contains("engine late"));
         let mut second = heard(&state, volume);
-        second.decide(NEW, &state, at(11)).unwrap();
+        second.approve_level(NEW, &state, at(11)).unwrap();
         // The old build is rejected even though the group may not have committed the new level yet.
         assert!(matches!(second.admit("engine late", OLD, OLD, at(11)), Err(MetaError::Refused { .. })));
         assert!(second.admit("engine new", NEW, OLD, at(11)).is_ok());
         let (id, record) = state.nodes.last_key_value().unwrap();
         assert!(
-            second.beat((*id, record), None, (OLD, OLD), at(11)).is_err(),
+            second.record_heartbeat((*id, record), None, (OLD, OLD), at(11)).is_err(),
             "it would be chosen for copies"
         );
         assert!(!second.alive(at(11)).contains(id));

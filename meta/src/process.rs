@@ -6,7 +6,7 @@ use std::io::Read;
 use std::sync::LazyLock;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-static PROCESS: LazyLock<u64> = LazyLock::new(draw);
+static PROCESS: LazyLock<u64> = LazyLock::new(random_process_id);
 
 /// Returns this process's random ID, generated on first use.
 pub(crate) fn process_id() -> u64 {
@@ -14,7 +14,7 @@ pub(crate) fn process_id() -> u64 {
 }
 
 /// Generates a random process ID.
-pub(crate) fn draw() -> u64 {
+pub(crate) fn random_process_id() -> u64 {
     let mut bytes = [0; 8];
     match File::open("/dev/urandom").and_then(|mut random| random.read_exact(&mut bytes)) {
         Ok(()) => u64::from_le_bytes(bytes),

@@ -46,7 +46,7 @@ const SILENCE: Duration = Duration::from_millis(150);
 /// How long other candidates yield to a named successor.
 const SUCCESSION: Duration = Duration::from_secs(1);
 /// How long a switchover request stays valid: a normal one, and a forced one, which must wait for a lease to expire.
-const WISH: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(60)];
+const SWITCHOVER_TIMEOUTS: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(60)];
 /// In a forced switchover, how long the writer has to release its lease before its renewals are rejected.
 const FORCE: Duration = Duration::from_secs(4);
 /// A restarted lease holder regains its lease immediately, but at most once within this time if other candidates are waiting.
@@ -79,7 +79,7 @@ impl Standing {
 
 /// A writer lease that has expired or was released, so that the volume can be granted again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Free<'a> {
+pub struct EndedLease<'a> {
     /// The volume's current epoch.
     pub epoch: VolumeEpoch,
     /// When the lease ended.
@@ -90,7 +90,7 @@ pub struct Free<'a> {
 
 /// The decision on whether a candidate is promoted now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Turn {
+pub enum PromotionDecision {
     /// The candidate is granted the volume.
     Yours,
     /// Another candidate may be better. Check again at this time, or when something changes.
@@ -101,7 +101,7 @@ pub enum Turn {
 
 /// The pending switchover, if any, to report to the writer when it renews its lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wish<'a> {
+pub enum SwitchoverRequest<'a> {
     /// No switchover is pending.
     None,
     /// The writer should hand the volume over to this instance.
@@ -113,14 +113,14 @@ pub enum Wish<'a> {
 /// The leader's state for choosing the next writer of each volume.
 #[derive(Debug, Default)]
 pub struct Promotions {
-    volumes: BTreeMap<VolumeId, Race>,
+    volumes: BTreeMap<VolumeId, WriterElection>,
     words: u64,
 }
 
 #[derive(Debug, Default)]
-struct Race {
+struct WriterElection {
     candidates: BTreeMap<String, Candidate>,
-    next: Option<Next>,
+    next: Option<NamedSuccessor>,
     given_back: Option<GivenBack>,
     /// The instances that recently lost a lease, and when it expired.
     lost: BTreeMap<String, Moment>,
@@ -144,7 +144,7 @@ struct Candidate {
 
 /// The successor named for a switchover.
 #[derive(Debug)]
-struct Next {
+struct NamedSuccessor {
     name: String,
     epoch: VolumeEpoch,
     asked: Moment,
@@ -180,13 +180,13 @@ impl Candidate {
     }
 }
 
-impl Next {
+impl NamedSuccessor {
     fn stands(&self, epoch: VolumeEpoch, now: Moment) -> bool {
-        self.epoch == epoch && now < self.asked + WISH[usize::from(self.forced)]
+        self.epoch == epoch && now < self.asked + SWITCHOVER_TIMEOUTS[usize::from(self.forced)]
     }
 }
 
-impl Race {
+impl WriterElection {
     fn rank<'a>(&self, name: &'a str, standing: &Standing, lapsed: Option<(&str, Moment)>) -> Rank<'a> {
         let just_now = lapsed.filter(|(holder, _)| *holder == name).map(|(_, since)| since);
         Rank {
@@ -225,7 +225,7 @@ impl Promotions {
         (volume, name): (VolumeId, &str),
         held: (VolumeEpoch, Option<&'a str>),
         now: Moment,
-    ) -> Result<Option<Free<'a>>, Duration> {
+    ) -> Result<Option<EndedLease<'a>>, Duration> {
         if held.1 == Some(name) {
             return Ok(None);
         }
@@ -233,9 +233,9 @@ impl Promotions {
         self.hear(volume, name, standing, now, now + ASKS_AGAIN);
         let free = self.free(leases, volume, held, now)?;
         match self.turn(volume, name, free, now) {
-            Turn::Yours => Ok(Some(free)),
-            Turn::Later(at) => Err(at.saturating_sub(now)),
-            Turn::TellAnew => Err(Duration::ZERO),
+            PromotionDecision::Yours => Ok(Some(free)),
+            PromotionDecision::Later(at) => Err(at.saturating_sub(now)),
+            PromotionDecision::TellAnew => Err(Duration::ZERO),
         }
     }
 
@@ -269,7 +269,7 @@ impl Promotions {
         self.volumes.get_mut(&volume)?.candidates.get_mut(name)
     }
 
-    fn race(&mut self, volume: VolumeId) -> &mut Race {
+    fn race(&mut self, volume: VolumeId) -> &mut WriterElection {
         self.volumes.entry(volume).or_default()
     }
 
@@ -279,7 +279,7 @@ impl Promotions {
     }
 
     /// Records that the leader itself is running late, so the volume's writer is not considered dead before `until`.
-    pub(crate) fn excuse(&mut self, volume: VolumeId, until: Moment) {
+    pub(crate) fn delay_failover_until(&mut self, volume: VolumeId, until: Moment) {
         self.race(volume).excused = until;
     }
 
@@ -291,37 +291,41 @@ impl Promotions {
         volume: VolumeId,
         (epoch, holder): (VolumeEpoch, Option<&'a str>),
         now: Moment,
-    ) -> Result<Free<'a>, Duration> {
+    ) -> Result<EndedLease<'a>, Duration> {
         if holder.is_some() {
             let lapsed = leases.ended(volume, epoch, now)?;
             let since = self.volumes.get(&volume).map_or(lapsed, |race| race.lost_at(epoch, lapsed, now));
-            return if now < since { Err(since - now) } else { Ok(Free { epoch, since, lapsed: holder }) };
+            return if now < since {
+                Err(since - now)
+            } else {
+                Ok(EndedLease { epoch, since, lapsed: holder })
+            };
         }
         let given_back = self.volumes.get(&volume).and_then(|race| race.given_back.as_ref());
         let at = given_back.filter(|back| back.epoch == epoch).map(|back| back.at);
         let since = at.or_else(|| leases.renewed_at(volume, epoch)).unwrap_or(now);
-        Ok(Free { epoch, since, lapsed: None })
+        Ok(EndedLease { epoch, since, lapsed: None })
     }
 
     /// Decides whether candidate `name` becomes the writer now.
     #[must_use]
-    pub fn turn(&self, volume: VolumeId, name: &str, free: Free<'_>, now: Moment) -> Turn {
-        let Some(race) = self.volumes.get(&volume) else { return Turn::TellAnew };
-        let Some(ours) = race.candidates.get(name) else { return Turn::TellAnew };
+    pub fn turn(&self, volume: VolumeId, name: &str, free: EndedLease<'_>, now: Moment) -> PromotionDecision {
+        let Some(race) = self.volumes.get(&volume) else { return PromotionDecision::TellAnew };
+        let Some(ours) = race.candidates.get(name) else { return PromotionDecision::TellAnew };
         if let Some(next) = race.next.as_ref().filter(|next| next.stands(free.epoch, now)) {
             let until = free.since + SUCCESSION;
             if next.name == name {
-                return Turn::Yours;
+                return PromotionDecision::Yours;
             }
             if now < until {
-                return Turn::Later(until);
+                return PromotionDecision::Later(until);
             }
         }
         if ours.said < free.since {
-            return Turn::TellAnew;
+            return PromotionDecision::TellAnew;
         }
         if let Some(until) = ours.hears_until() {
-            return if now < until { Turn::Later(until) } else { Turn::TellAnew };
+            return if now < until { PromotionDecision::Later(until) } else { PromotionDecision::TellAnew };
         }
         let lapsed = free.lapsed.map(|holder| (holder, free.since));
         let our_rank = race.rank(name, &ours.standing, lapsed);
@@ -338,8 +342,8 @@ impl Promotions {
         };
         let better = race.there(now).filter(|(other, _)| *other != name).filter(may_be_better);
         match better.map(|(_, candidate)| candidate.until).min() {
-            None => Turn::Yours,
-            Some(until) => Turn::Later(until),
+            None => PromotionDecision::Yours,
+            Some(until) => PromotionDecision::Later(until),
         }
     }
 
@@ -352,7 +356,7 @@ impl Promotions {
     }
 
     /// Records that `name` was granted the volume. `free` is the ended lease, or `None` if `name` already held the lease.
-    pub fn granted(&mut self, volume: VolumeId, name: &str, free: Option<Free<'_>>, now: Moment) {
+    pub fn granted(&mut self, volume: VolumeId, name: &str, free: Option<EndedLease<'_>>, now: Moment) {
         let race = self.race(volume);
         race.candidates.remove(name);
         let Some(free) = free else {
@@ -395,24 +399,25 @@ impl Promotions {
         let race = self.race(volume);
         race.given_back = Some(GivenBack { epoch, by: by.to_owned(), at: now });
         if let Some(name) = successor {
-            race.next = Some(Next { name: name.to_owned(), epoch, asked: now, forced: false });
+            race.next = Some(NamedSuccessor { name: name.to_owned(), epoch, asked: now, forced: false });
         }
     }
 
     /// Records an operator's request to switch over from the holder of `epoch` to `name`. With `force`, it proceeds even if the
     /// holder does not respond.
     pub fn wishes(&mut self, volume: VolumeId, (epoch, name): (VolumeEpoch, &str), force: bool, now: Moment) {
-        self.race(volume).next = Some(Next { name: name.to_owned(), epoch, asked: now, forced: force });
+        self.race(volume).next =
+            Some(NamedSuccessor { name: name.to_owned(), epoch, asked: now, forced: force });
     }
 
     /// Returns the pending switchover to report to the holder of `epoch`.
     #[must_use]
-    pub fn wish(&self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) -> Wish<'_> {
+    pub fn wish(&self, volume: VolumeId, epoch: VolumeEpoch, now: Moment) -> SwitchoverRequest<'_> {
         let next = self.volumes.get(&volume).and_then(|race| race.next.as_ref());
         match next.filter(|next| next.stands(epoch, now)) {
-            None => Wish::None,
-            Some(next) if next.forced && now >= next.asked + FORCE => Wish::Force(&next.name),
-            Some(next) => Wish::HandOver(&next.name),
+            None => SwitchoverRequest::None,
+            Some(next) if next.forced && now >= next.asked + FORCE => SwitchoverRequest::Force(&next.name),
+            Some(next) => SwitchoverRequest::HandOver(&next.name),
         }
     }
 

@@ -14,7 +14,7 @@ pub struct Region {
     pub follows: Option<Upstream>,
     /// The upstream volume that this volume replicated until it was promoted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub left: Option<Left>,
+    pub left: Option<FormerUpstream>,
     /// The recovery point objective in milliseconds: commits are acknowledged only while a follower has all log older than this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rpo_ms: Option<u64>,
@@ -54,7 +54,7 @@ pub struct Upstream {
 /// The point at which a promoted volume diverged from its former upstream.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Left {
+pub struct FormerUpstream {
     /// The former upstream's cluster.
     pub cluster: ClusterId,
     /// The former upstream's volume ID.

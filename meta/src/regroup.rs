@@ -15,7 +15,7 @@ use crate::state::Roster;
 
 /// The leader's view of the Raft group's membership.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Grouped {
+pub(crate) struct MembershipStatus {
     pub(crate) leader: u64,
     /// The voters. During a joint configuration, these are the voters of both sides.
     pub(crate) voters: BTreeSet<u64>,
@@ -35,19 +35,19 @@ pub(crate) enum Step {
     /// Finish the change of voters that is in progress.
     Finish,
     /// Add a joining member as a learner, so that it receives the log.
-    Learn(u64),
+    AddLearner(u64),
     /// Promote `new` to voter, replacing `old` if given.
-    Vote { new: u64, old: Option<u64> },
+    PromoteToVoter { new: u64, old: Option<u64> },
     /// Transfer leadership to this member.
     HandOver(u64),
     /// Remove this member.
     Drop(u64),
     /// The membership is as requested; record that the change is complete.
-    Settle,
+    RecordComplete,
 }
 
 /// Returns the next step, if one can be taken now.
-pub(crate) fn next(roster: &Roster, group: &Grouped) -> Option<Step> {
+pub(crate) fn next_step(roster: &Roster, group: &MembershipStatus) -> Option<Step> {
     roster.pending()?;
     if group.is_joint {
         return Some(Step::Finish);
@@ -58,44 +58,49 @@ pub(crate) fn next(roster: &Roster, group: &Grouped) -> Option<Step> {
             continue;
         }
         if !group.voters.contains(new) && !group.learners.contains(new) {
-            return Some(Step::Learn(*new));
+            return Some(Step::AddLearner(*new));
         }
         if !group.up_to_date.contains(new) || !group.alive.contains(new) {
             return None;
         }
-        let after = votes_after(&group.voters, Some(*new), old);
-        return take(group, &after, old, Step::Vote { new: *new, old });
+        let after = voters_after(&group.voters, Some(*new), old);
+        return step_if_safe(group, &after, old, Step::PromoteToVoter { new: *new, old });
     }
     for old in &roster.leaving {
         if group.learners.contains(old) {
             return Some(Step::Drop(*old));
         }
         if group.voters.contains(old) {
-            let after = votes_after(&group.voters, None, Some(*old));
-            return take(group, &after, Some(*old), Step::Drop(*old));
+            let after = voters_after(&group.voters, None, Some(*old));
+            return step_if_safe(group, &after, Some(*old), Step::Drop(*old));
         }
     }
-    Some(Step::Settle)
+    Some(Step::RecordComplete)
 }
 
 /// Returns the voters after adding `new` and removing `old`.
-pub(crate) fn votes_after(voters: &BTreeSet<u64>, new: Option<u64>, old: Option<u64>) -> BTreeSet<u64> {
+pub(crate) fn voters_after(voters: &BTreeSet<u64>, new: Option<u64>, old: Option<u64>) -> BTreeSet<u64> {
     voters.iter().copied().chain(new).filter(|id| Some(*id) != old).collect()
 }
 
 /// Whether a majority of `voters` is alive.
 pub(crate) fn has_quorum(voters: &BTreeSet<u64>, alive: &BTreeSet<u64>) -> bool {
-    may_fail(voters, alive).is_some()
+    tolerated_failures(voters, alive).is_some()
 }
 
 /// Returns how many more voters may fail without losing the quorum, or `None` if it is already lost.
-pub(crate) fn may_fail(voters: &BTreeSet<u64>, alive: &BTreeSet<u64>) -> Option<usize> {
+pub(crate) fn tolerated_failures(voters: &BTreeSet<u64>, alive: &BTreeSet<u64>) -> Option<usize> {
     voters.intersection(alive).count().checked_sub(voters.len() / 2 + 1)
 }
 
 /// Returns `step` if the resulting voters `after` have a live quorum. If `leaves` is the leader, returns a leadership transfer
 /// instead.
-fn take(group: &Grouped, after: &BTreeSet<u64>, leaves: Option<u64>, step: Step) -> Option<Step> {
+fn step_if_safe(
+    group: &MembershipStatus,
+    after: &BTreeSet<u64>,
+    leaves: Option<u64>,
+    step: Step,
+) -> Option<Step> {
     if !has_quorum(after, &group.alive) {
         return None;
     }
@@ -118,41 +123,41 @@ mod tests {
     /// A simulated group that applies the steps, and the roster that it should reach.
     struct Play {
         roster: Roster,
-        group: Grouped,
+        group: MembershipStatus,
     }
 
     impl Play {
         fn new(voters: &[u64], leader: u64) -> Play {
             let all = ids(&[1, 2, 3, 4, 5]);
-            let group = Grouped {
+            let group = MembershipStatus {
                 leader,
                 voters: ids(voters),
                 alive: all.clone(),
                 up_to_date: all,
-                ..Grouped::default()
+                ..MembershipStatus::default()
             };
             Play { roster: Roster::default(), group }
         }
 
         fn run(&mut self) -> Vec<Step> {
             let mut steps = Vec::new();
-            while let Some(step) = next(&self.roster, &self.group) {
+            while let Some(step) = next_step(&self.roster, &self.group) {
                 assert!(steps.len() < 10, "it ends: {steps:?}");
                 steps.push(step);
-                let Grouped { voters, learners, leader, .. } = &mut self.group;
+                let MembershipStatus { voters, learners, leader, .. } = &mut self.group;
                 match step {
                     Step::Finish => self.group.is_joint = false,
-                    Step::Learn(new) => _ = learners.insert(new),
-                    Step::Vote { new, old } => {
+                    Step::AddLearner(new) => _ = learners.insert(new),
+                    Step::PromoteToVoter { new, old } => {
                         learners.remove(&new);
-                        *voters = votes_after(voters, Some(new), old);
+                        *voters = voters_after(voters, Some(new), old);
                     }
                     Step::HandOver(to) => *leader = to,
                     Step::Drop(old) => {
                         learners.remove(&old);
                         voters.remove(&old);
                     }
-                    Step::Settle => self.roster = Roster::default(),
+                    Step::RecordComplete => self.roster = Roster::default(),
                 }
                 assert!(has_quorum(&self.group.voters, &self.group.alive));
             }
@@ -165,7 +170,10 @@ mod tests {
         let mut play = Play::new(&[1, 2, 3], 1);
         play.roster.joining.insert(4, Some(2));
         play.group.alive.remove(&2);
-        assert_eq!(play.run(), [Step::Learn(4), Step::Vote { new: 4, old: Some(2) }, Step::Settle]);
+        assert_eq!(
+            play.run(),
+            [Step::AddLearner(4), Step::PromoteToVoter { new: 4, old: Some(2) }, Step::RecordComplete]
+        );
         assert_eq!(play.group.voters, ids(&[1, 3, 4]));
     }
 
@@ -173,10 +181,10 @@ mod tests {
     fn a_leader_that_leaves_hands_over_first() {
         let mut play = Play::new(&[1, 2, 3], 1);
         play.roster.leaving.insert(1);
-        assert_eq!(play.run(), [Step::HandOver(2), Step::Drop(1), Step::Settle]);
+        assert_eq!(play.run(), [Step::HandOver(2), Step::Drop(1), Step::RecordComplete]);
         let mut play = Play::new(&[1, 2, 3], 2);
         play.roster.joining.insert(4, Some(2));
-        assert_eq!(play.run()[1..3], [Step::HandOver(1), Step::Vote { new: 4, old: Some(2) }]);
+        assert_eq!(play.run()[1..3], [Step::HandOver(1), Step::PromoteToVoter { new: 4, old: Some(2) }]);
     }
 
     #[test]
@@ -186,11 +194,11 @@ mod tests {
         play.roster.leaving.insert(2);
         assert_eq!(play.run(), []);
         play.group.alive.insert(3);
-        assert_eq!(play.run(), [Step::Drop(2), Step::Settle]);
+        assert_eq!(play.run(), [Step::Drop(2), Step::RecordComplete]);
         let mut play = Play::new(&[1, 2, 3], 1);
         play.group.up_to_date.remove(&4);
         play.roster.joining.insert(4, None);
-        assert_eq!(play.run(), [Step::Learn(4)]);
+        assert_eq!(play.run(), [Step::AddLearner(4)]);
     }
 
     #[test]
@@ -198,15 +206,15 @@ mod tests {
         let mut play = Play::new(&[1, 2, 3, 4], 3);
         play.group.is_joint = true;
         play.roster.joining.insert(4, None);
-        assert_eq!(play.run(), [Step::Finish, Step::Settle]);
-        assert_eq!(next(&Roster::default(), &play.group), None, "nothing is wanted");
+        assert_eq!(play.run(), [Step::Finish, Step::RecordComplete]);
+        assert_eq!(next_step(&Roster::default(), &play.group), None, "nothing is wanted");
     }
 
     #[test]
     fn how_many_may_fail_is_counted_over_those_that_live() {
         let (three, all) = (ids(&[1, 2, 3]), ids(&[1, 2, 3]));
-        assert_eq!(may_fail(&three, &all), Some(1));
-        assert_eq!(may_fail(&three, &ids(&[1, 2])), Some(0));
-        assert_eq!(may_fail(&ids(&[1, 2]), &ids(&[1])), None);
+        assert_eq!(tolerated_failures(&three, &all), Some(1));
+        assert_eq!(tolerated_failures(&three, &ids(&[1, 2])), Some(0));
+        assert_eq!(tolerated_failures(&ids(&[1, 2]), &ids(&[1])), None);
     }
 }

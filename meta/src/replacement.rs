@@ -21,14 +21,14 @@ pub const AUTOMATIC_MAX: usize = 8;
 
 /// The leader's view of which storage nodes are alive.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Heard {
+pub struct NodeLiveness {
     /// The nodes with a recent heartbeat.
     pub alive: BTreeSet<NodeId>,
     /// For every other node, how long it has been silent during this leader's term.
     pub silent: BTreeMap<NodeId, Duration>,
 }
 
-impl Heard {
+impl NodeLiveness {
     /// Classifies each node by the time of its last heartbeat, if any. `led` is when this member became the leader.
     #[must_use]
     pub fn judge(
@@ -36,8 +36,8 @@ impl Heard {
         led: Duration,
         now: Duration,
         fresh: Duration,
-    ) -> Heard {
-        let mut heard = Heard::default();
+    ) -> NodeLiveness {
+        let mut heard = NodeLiveness::default();
         for (node, last) in nodes {
             let silence = now.saturating_sub(last.unwrap_or(Duration::ZERO).max(led));
             if last.is_some_and(|last| now.saturating_sub(last) < fresh) {
@@ -57,7 +57,7 @@ impl Heard {
 /// Returns the replacement commands to propose now. Each names the membership epoch on which it is based, so a stale command is
 /// rejected.
 #[must_use]
-pub fn decide(state: &MetaState, heard: &Heard, after: Duration) -> Vec<Command> {
+pub fn decide(state: &MetaState, heard: &NodeLiveness, after: Duration) -> Vec<Command> {
     let lost = lost_nodes(state, heard, after);
     let mut all = state.volumes.values().flat_map(|volume| &volume.pgs);
     if lost.is_empty() && all.all(|group| group.replacements.is_empty()) {
@@ -75,7 +75,7 @@ pub fn decide(state: &MetaState, heard: &Heard, after: Duration) -> Vec<Command>
     let load = state.segments_per_node();
     let mut steps = Vec::new();
     for (at, group) in groups() {
-        if let Some(back) = group.replacements.iter().find(|r| is_void(r, heard, after)) {
+        if let Some(back) = group.replacements.iter().find(|r| should_revert(r, heard, after)) {
             steps.push(revert(at, group, back));
         } else if group.replacements.is_empty()
             && under_way < AUTOMATIC_MAX
@@ -89,14 +89,14 @@ pub fn decide(state: &MetaState, heard: &Heard, after: Duration) -> Vec<Command>
 }
 
 /// Whether an unfinished automatic replacement should be reverted, because the old node is back or the new node is dead too.
-fn is_void(replacement: &Replacement, heard: &Heard, after: Duration) -> bool {
+fn should_revert(replacement: &Replacement, heard: &NodeLiveness, after: Duration) -> bool {
     let Replacement { old, new, hydrated, automatic } = *replacement;
     automatic && !hydrated && (heard.alive.contains(&old) || heard.dead(new, after))
 }
 
 /// Returns the dead nodes, except those in a zone with no live node. These cannot be replaced, so searching on behalf of every
 /// group would be wasted work.
-fn lost_nodes(state: &MetaState, heard: &Heard, after: Duration) -> BTreeSet<NodeId> {
+fn lost_nodes(state: &MetaState, heard: &NodeLiveness, after: Duration) -> BTreeSet<NodeId> {
     let zone = |node: &NodeId| state.nodes.get(node).map(|node| node.az);
     let living: BTreeSet<AzId> = heard.alive.iter().filter_map(zone).collect();
     let dead = heard.silent.keys().filter(|node| heard.dead(**node, after));
@@ -112,10 +112,10 @@ fn find_lost_member(
     alive: &BTreeSet<NodeId>,
 ) -> Option<NodeId> {
     let mut members = group.members.iter().map(|member| member.node).filter(|node| lost.contains(node));
-    members.find(|node| state.successor_by(load, at, *node, alive).is_ok())
+    members.find(|node| state.successor_with_load(load, at, *node, alive).is_ok())
 }
 
-fn begin((volume, pg): (VolumeId, PgId), group: &PgRecord, old: NodeId, heard: &Heard) -> Command {
+fn begin((volume, pg): (VolumeId, PgId), group: &PgRecord, old: NodeId, heard: &NodeLiveness) -> Command {
     let (membership, alive) = (group.membership, heard.alive.clone());
     Command::BeginReplacement { volume, pg, membership, old, automatic: true, alive }
 }
@@ -167,14 +167,14 @@ mod tests {
         state
     }
 
-    fn heard(state: &MetaState, silent: &[(u64, u64)]) -> Heard {
+    fn heard(state: &MetaState, silent: &[(u64, u64)]) -> NodeLiveness {
         let silent: BTreeMap<NodeId, Duration> =
             silent.iter().map(|(node, seconds)| (NodeId(*node), Duration::from_secs(*seconds))).collect();
         let alive = state.nodes.keys().filter(|node| !silent.contains_key(node)).copied().collect();
-        Heard { alive, silent }
+        NodeLiveness { alive, silent }
     }
 
-    fn take(state: &mut MetaState, heard: &Heard) -> usize {
+    fn take(state: &mut MetaState, heard: &NodeLiveness) -> usize {
         let steps = decide(state, heard, AFTER);
         for (at, step) in steps.iter().enumerate() {
             state.apply(1000 + at as u64, step).0.expect("what was decided can be done");
@@ -261,7 +261,7 @@ mod tests {
     fn a_new_leader_counts_silence_from_its_own_beginning() {
         let s = Duration::from_secs;
         let nodes = [(NodeId(1), Some(s(5))), (NodeId(2), None), (NodeId(3), Some(s(99)))];
-        let heard = Heard::judge(nodes.into_iter(), s(90), s(100), s(3));
+        let heard = NodeLiveness::judge(nodes.into_iter(), s(90), s(100), s(3));
         assert_eq!(heard.alive, [NodeId(3)].into());
         assert_eq!(heard.silent, [(NodeId(1), s(10)), (NodeId(2), s(10))].into());
     }

@@ -28,10 +28,10 @@ const TOLD: Duration = Duration::from_secs(60);
 
 /// The processes that tried to register as a node that is already running, by node.
 #[derive(Debug, Default)]
-pub(crate) struct Rivals(BTreeMap<NodeId, Rival>);
+pub(crate) struct DuplicateNodes(BTreeMap<NodeId, DuplicateProcess>);
 
 #[derive(Debug)]
-struct Rival {
+struct DuplicateProcess {
     /// The duplicate's process ID, if it sent one, and its address.
     process: (Option<u64>, SocketAddr),
     /// The time of the duplicate's last attempt.
@@ -40,7 +40,7 @@ struct Rival {
     beats: u32,
 }
 
-impl Rivals {
+impl DuplicateNodes {
     /// Decides whether a process may register as `node`, whose registered process is at `recorded` and was last heard at `heard`.
     /// A retryable error means that it is not known yet whether the registered process is alive.
     pub(crate) fn claim(
@@ -56,11 +56,11 @@ impl Rivals {
             return Ok(());
         }
         let addr = process.1;
-        let rival = self.0.entry(node).or_insert(Rival { process, at: now, beats: 0 });
+        let rival = self.0.entry(node).or_insert(DuplicateProcess { process, at: now, beats: 0 });
         // Restart the count for a new claimant, because the registered process may have exited since the previous claimant's
         // attempt.
         if rival.process != process || now.saturating_sub(rival.at) > AGAIN {
-            *rival = Rival { process, at: now, beats: 0 };
+            *rival = DuplicateProcess { process, at: now, beats: 0 };
         }
         rival.at = now;
         if rival.beats < PROOF {
@@ -76,7 +76,7 @@ impl Rivals {
     }
 
     /// Records a heartbeat from the registered process. Returns the address of a confirmed duplicate, if there is one.
-    pub(crate) fn beat(&mut self, node: NodeId, now: Moment) -> Option<SocketAddr> {
+    pub(crate) fn record_heartbeat(&mut self, node: NodeId, now: Moment) -> Option<SocketAddr> {
         let rival = self.0.get_mut(&node)?;
         if now.saturating_sub(rival.at) > TOLD {
             self.0.remove(&node);
@@ -103,36 +103,36 @@ mod tests {
 
     #[test]
     fn a_copy_of_a_node_that_lives_is_refused_and_both_hear_of_it() {
-        let mut rivals = Rivals::default();
+        let mut rivals = DuplicateNodes::default();
         let mut claim = |heard, now| rivals.claim(NODE, (Some(2), addr(2)), (addr(1), ms(heard)), ms(now));
         assert!(claim(100, 200).unwrap_err().is_retryable(), "it may have been killed just now");
-        assert_eq!(rivals.beat(NODE, ms(600)), None, "this one may have been on its way");
+        assert_eq!(rivals.record_heartbeat(NODE, ms(600)), None, "this one may have been on its way");
         let mut claim = |heard, now| rivals.claim(NODE, (Some(2), addr(2)), (addr(1), ms(heard)), ms(now));
         assert!(claim(600, 700).unwrap_err().is_retryable());
-        assert_eq!(rivals.beat(NODE, ms(1100)), Some(addr(2)));
+        assert_eq!(rivals.record_heartbeat(NODE, ms(1100)), Some(addr(2)));
         let refused = rivals.claim(NODE, (Some(2), addr(2)), (addr(1), ms(1100)), ms(1200)).unwrap_err();
         let text = refused.to_string();
         assert!(
             !refused.is_retryable() && text.contains("10.0.0.1:1") && text.contains("10.0.0.1:2"),
             "{text}"
         );
-        assert_eq!(rivals.beat(NODE, ms(1600)), Some(addr(2)));
-        assert_eq!(rivals.beat(NODE, ms(90_000)), None, "it is gone for long");
+        assert_eq!(rivals.record_heartbeat(NODE, ms(1600)), Some(addr(2)));
+        assert_eq!(rivals.record_heartbeat(NODE, ms(90_000)), None, "it is gone for long");
     }
 
     #[test]
     fn a_node_that_moved_is_taken_once_its_old_place_is_silent() {
-        let mut rivals = Rivals::default();
+        let mut rivals = DuplicateNodes::default();
         let mut claim = |now| rivals.claim(NODE, (Some(2), addr(2)), (addr(1), ms(100)), ms(now));
         assert!(claim(200).unwrap_err().is_retryable());
         assert!(claim(2099).unwrap_err().is_retryable());
         assert_eq!(claim(2100), Ok(()));
-        assert_eq!(rivals.beat(NODE, ms(2200)), None);
+        assert_eq!(rivals.record_heartbeat(NODE, ms(2200)), None);
     }
 
     #[test]
     fn each_newcomer_is_judged_by_what_is_heard_after_it_came() {
-        let mut rivals = Rivals::default();
+        let mut rivals = DuplicateNodes::default();
         let mut claim = |process, port, now| {
             rivals
                 .claim(NODE, (process, addr(port)), (addr(1), ms(1000)), ms(now))
@@ -140,8 +140,8 @@ mod tests {
                 .is_retryable()
         };
         assert!(claim(Some(2), 2, 900));
-        rivals.beat(NODE, ms(950));
-        rivals.beat(NODE, ms(1000));
+        rivals.record_heartbeat(NODE, ms(950));
+        rivals.record_heartbeat(NODE, ms(1000));
         let mut claim = |process, port, now| {
             rivals
                 .claim(NODE, (process, addr(port)), (addr(1), ms(1000)), ms(now))

@@ -20,12 +20,12 @@ const SCARCE_PART: u64 = 10;
 /// The size and free space of the file system that holds a storage node's data folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Room {
+pub struct DiskUsage {
     pub total_bytes: u64,
     pub free_bytes: u64,
 }
 
-impl Room {
+impl DiskUsage {
     fn is_scarce(self) -> bool {
         self.free_bytes < self.total_bytes / SCARCE_PART
     }
@@ -49,7 +49,7 @@ pub enum Fitness {
 
 /// A storage node's entry in the placement ranking for new segments.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Place {
+pub struct PlacementCandidate {
     pub node: NodeId,
     pub az: AzId,
     /// The node's suitability, which is the primary sort key within its zone.
@@ -57,17 +57,17 @@ pub struct Place {
     /// The number of segments on the node.
     pub copies: usize,
     /// The node's disk usage, if it has reported it.
-    pub room: Option<Room>,
+    pub room: Option<DiskUsage>,
     /// Whether the next protection group of a volume without placement constraints would get a segment on this node.
     pub is_next: bool,
 }
 
 /// Returns all nodes sorted by zone, and best first within each zone.
-pub(crate) fn rank(
+pub(crate) fn rank_nodes(
     state: &MetaState,
     alive: &BTreeSet<NodeId>,
-    rooms: &BTreeMap<NodeId, Room>,
-) -> Vec<Place> {
+    rooms: &BTreeMap<NodeId, DiskUsage>,
+) -> Vec<PlacementCandidate> {
     let load = state.segments_per_node();
     let fitness = |node: &NodeId| match rooms.get(node) {
         _ if !alive.contains(node) => Fitness::Silent,
@@ -76,10 +76,10 @@ pub(crate) fn rank(
         Some(room) if room.is_scarce() => Fitness::NearlyFull,
         _ => Fitness::Able,
     };
-    let mut places: Vec<Place> = state
+    let mut places: Vec<PlacementCandidate> = state
         .nodes
         .iter()
-        .map(|(id, node)| Place {
+        .map(|(id, node)| PlacementCandidate {
             node: *id,
             az: node.az,
             fitness: fitness(id),
@@ -90,10 +90,12 @@ pub(crate) fn rank(
         .collect();
     // Treat a disk of unknown size as being as large as the largest known disk.
     let largest = rooms.values().map(|room| room.total_bytes).max().unwrap_or(1).max(1);
-    let size = |place: &Place| place.room.map_or(largest, |room| room.total_bytes.max(1));
+    let size = |place: &PlacementCandidate| place.room.map_or(largest, |room| room.total_bytes.max(1));
     places.sort_by(|a, b| {
         // Compare segments per byte of disk, counting one extra segment so that the larger of two empty nodes comes first.
-        let weight = |one: &Place, other: &Place| (one.copies as u128 + 1) * u128::from(size(other));
+        let weight = |one: &PlacementCandidate, other: &PlacementCandidate| {
+            (one.copies as u128 + 1) * u128::from(size(other))
+        };
         let load = weight(a, b).cmp(&weight(b, a));
         (a.az, a.fitness).cmp(&(b.az, b.fitness)).then(load).then(a.node.cmp(&b.node))
     });
@@ -108,7 +110,10 @@ pub(crate) fn rank(
 
 /// Returns the live nodes on which to place a new group: the best of each zone for which `may_hold` is true. If a zone has too
 /// few, returns all live nodes, so that the resulting error can count them.
-pub(crate) fn best(ranked: &[Place], may_hold: impl Fn(NodeId) -> bool) -> BTreeSet<NodeId> {
+pub(crate) fn best_nodes_for_group(
+    ranked: &[PlacementCandidate],
+    may_hold: impl Fn(NodeId) -> bool,
+) -> BTreeSet<NodeId> {
     let mut chosen: BTreeMap<AzId, Vec<NodeId>> = BTreeMap::new();
     for place in ranked.iter().filter(|place| place.fitness != Fitness::Silent && may_hold(place.node)) {
         let chosen = chosen.entry(place.az).or_default();
@@ -126,8 +131,11 @@ pub(crate) fn best(ranked: &[Place], may_hold: impl Fn(NodeId) -> bool) -> BTree
 
 /// Returns the nodes for the first group of a branch. A restore must work while a zone is down, so unresponsive nodes fill the
 /// remaining slots, provided that a write quorum is alive. They get their segments when they return, as when a volume grows.
-pub(crate) fn best_for_branch(ranked: &[Place], may_hold: impl Fn(NodeId) -> bool) -> BTreeSet<NodeId> {
-    let mut chosen: BTreeMap<AzId, Vec<&Place>> = BTreeMap::new();
+pub(crate) fn best_for_branch(
+    ranked: &[PlacementCandidate],
+    may_hold: impl Fn(NodeId) -> bool,
+) -> BTreeSet<NodeId> {
+    let mut chosen: BTreeMap<AzId, Vec<&PlacementCandidate>> = BTreeMap::new();
     for is_silent in [false, true] {
         for place in ranked
             .iter()
@@ -143,14 +151,14 @@ pub(crate) fn best_for_branch(ranked: &[Place], may_hold: impl Fn(NodeId) -> boo
     if chosen.values().flatten().count() == AZS * COPIES_PER_AZ && (1..=COPIES_PER_AZ).contains(&silent) {
         return chosen.into_values().flatten().map(|place| place.node).collect();
     }
-    best(ranked, may_hold)
+    best_nodes_for_group(ranked, may_hold)
 }
 
 /// Returns the live nodes from which to choose the replacement for `old`: the best eligible node or, if there is none, all live
 /// nodes, so that the resulting error can count them.
 pub(crate) fn best_successor(
     state: &MetaState,
-    ranked: &[Place],
+    ranked: &[PlacementCandidate],
     at: (VolumeId, PgId),
     old: NodeId,
 ) -> BTreeSet<NodeId> {
@@ -158,7 +166,7 @@ pub(crate) fn best_successor(
     let alive = || ranked.iter().filter(|place| place.fitness != Fitness::Silent);
     let candidates = alive().filter(|place| Some(place.az) == zone).map(|place| BTreeSet::from([place.node]));
     // Each candidate is checked on its own, so node loads are irrelevant here.
-    let mut able = candidates.filter(|one| state.successor_by(&BTreeMap::new(), at, old, one).is_ok());
+    let mut able = candidates.filter(|one| state.successor_with_load(&BTreeMap::new(), at, old, one).is_ok());
     able.next().unwrap_or_else(|| alive().map(|place| place.node).collect())
 }
 
@@ -192,12 +200,12 @@ mod tests {
         state.nodes.keys().copied().collect()
     }
 
-    fn order(places: &[Place], az: u16) -> Vec<u64> {
+    fn order(places: &[PlacementCandidate], az: u16) -> Vec<u64> {
         places.iter().filter(|place| place.az == AzId(az)).map(|place| place.node.0).collect()
     }
 
-    fn room(total: u64, free: u64) -> Room {
-        Room { total_bytes: total * GIB, free_bytes: free * GIB }
+    fn room(total: u64, free: u64) -> DiskUsage {
+        DiskUsage { total_bytes: total * GIB, free_bytes: free * GIB }
     }
 
     #[test]
@@ -205,14 +213,14 @@ mod tests {
         let state = state();
         let rooms = [(10, room(100, 9)), (11, room(100, 80)), (12, room(200, 150))];
         let rooms = rooms.map(|(node, room)| (NodeId(node), room)).into();
-        let ranked = rank(&state, &alive(&state), &rooms);
+        let ranked = rank_nodes(&state, &alive(&state), &rooms);
         assert_eq!(order(&ranked, 0), [12, 11, 10]);
         assert_eq!(order(&ranked, 1), [20, 21, 22], "nothing is known of these");
         let next: Vec<u64> = ranked.iter().filter(|place| place.is_next).map(|place| place.node.0).collect();
         assert_eq!(next, [12, 11, 20, 21, 30, 31]);
-        assert_eq!(best(&ranked, |_| true).len(), 6);
+        assert_eq!(best_nodes_for_group(&ranked, |_| true).len(), 6);
         assert!(
-            best(&ranked, |node| node != NodeId(12)).contains(&NodeId(10)),
+            best_nodes_for_group(&ranked, |node| node != NodeId(12)).contains(&NodeId(10)),
             "a full one is better than none"
         );
     }
@@ -220,12 +228,12 @@ mod tests {
     #[test]
     fn groups_are_spread_by_the_size_of_disks() {
         let mut state = state();
-        let rooms: BTreeMap<NodeId, Room> = [(10, 100), (11, 100), (12, 200)]
+        let rooms: BTreeMap<NodeId, DiskUsage> = [(10, 100), (11, 100), (12, 200)]
             .map(|(node, total)| (NodeId(node), room(total, total / 2)))
             .into();
         let make = |state: &mut MetaState, index: u64| {
-            let ranked = rank(state, &alive(state), &rooms);
-            let (alive, geometry) = (best(&ranked, |_| true), Geometry { pages_per_pg: 16 });
+            let ranked = rank_nodes(state, &alive(state), &rooms);
+            let (alive, geometry) = (best_nodes_for_group(&ranked, |_| true), Geometry { pages_per_pg: 16 });
             let segments = Segments::Full;
             let command = Command::CreateVolume { name: format!("v{index}"), geometry, segments, alive };
             state.apply(index, &command).0.expect("created");
@@ -241,9 +249,9 @@ mod tests {
     #[test]
     fn the_best_node_that_can_succeed_does() {
         let mut state = state();
-        let ranked = rank(&state, &alive(&state), &BTreeMap::new());
+        let ranked = rank_nodes(&state, &alive(&state), &BTreeMap::new());
         let geometry = Geometry { pages_per_pg: 16 };
-        let alive_six = best(&ranked, |_| true);
+        let alive_six = best_nodes_for_group(&ranked, |_| true);
         let create = Command::CreateVolume {
             name: "v".to_owned(),
             geometry,
@@ -252,9 +260,9 @@ mod tests {
         };
         state.apply(100, &create).0.expect("created");
         let at = (VolumeId(100), PgId(0));
-        let ranked = rank(&state, &alive(&state), &BTreeMap::new());
+        let ranked = rank_nodes(&state, &alive(&state), &BTreeMap::new());
         assert_eq!(best_successor(&state, &ranked, at, NodeId(10)), [NodeId(12)].into());
-        let without = rank(
+        let without = rank_nodes(
             &state,
             &(alive(&state).into_iter().filter(|node| *node != NodeId(12)).collect()),
             &BTreeMap::new(),

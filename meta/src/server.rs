@@ -47,7 +47,7 @@ use crate::lease::{Leases, Moment};
 use crate::presence::Presence;
 use crate::promotion::Promotions;
 use crate::raft::{Group, Store};
-use crate::replacement::Heard;
+use crate::replacement::NodeLiveness;
 use crate::{MetaClient, MetaConfig, MetaError, Result, console, process};
 
 /// The name of the Raft storage file in the data folder.
@@ -95,7 +95,7 @@ async fn serve(
     let result = tokio::select! {
         () = stop => Ok(()),
         () = connection::accept(listener, Arc::clone(&member)) => Ok(()),
-        stopped = startup::take_part(&member, dir) => stopped,
+        stopped = startup::run_member(&member, dir) => stopped,
     };
     if let Some(group) = member.group.get() {
         group.shutdown().await;
@@ -151,7 +151,7 @@ impl Member {
             promotions: Mutex::default(),
             attending: Notify::new(),
             presence: Mutex::default(),
-            process: process::draw(),
+            process: process::random_process_id(),
             looks_for_itself: AtomicBool::new(false),
             reached: Mutex::default(),
             epoch: Instant::now(),
@@ -186,8 +186,8 @@ impl Member {
     }
 
     /// Returns the liveness of every registered node. `led` is when this member became the leader.
-    fn heard(&self, led: Moment) -> Heard {
-        self.store.read(|state| self.presence().heard(state, led, self.now()))
+    fn node_liveness(&self, led: Moment) -> NodeLiveness {
+        self.store.read(|state| self.presence().node_liveness(state, led, self.now()))
     }
 }
 
@@ -217,7 +217,7 @@ fn health_of(member: &Weak<Member>) -> Health {
     detail["leader"] = now.leader.into();
     detail["term"] = now.term.into();
     detail["applied"] = now.applied.into();
-    let cut_off = member.cut_off(now.leads);
+    let cut_off = member.isolation_reason(now.leads);
     // A leader without a quorum cannot serve requests. A follower can redirect to the leader, unless it is partitioned and its
     // leader may be gone.
     let ok = cluster.is_some()

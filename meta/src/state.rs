@@ -44,13 +44,13 @@ use std::net::SocketAddr;
 
 pub use audit::{Audit, AuditClass, AuditRecord};
 pub use branches::Exchange;
-pub(crate) use branches::Known;
+pub(crate) use branches::VolumeAtEpoch;
 pub use command::{Command, Outcome};
 pub use encryption::Encryption;
 pub use history::{Change, Event, History};
-pub use leaving::Leaving;
+pub use leaving::DecommissionedNodes;
 pub use membership::REPLACEMENTS_MAX;
-pub(crate) use nodes::was_removed;
+pub(crate) use nodes::removed_member_message;
 pub use placement::{AZS, COPIES_PER_AZ};
 pub use roster::Roster;
 
@@ -80,8 +80,8 @@ pub struct MetaState {
     #[serde(default, skip_serializing_if = "Encryption::is_empty")]
     pub encryption: Encryption,
     /// The storage nodes that are draining or were removed.
-    #[serde(default, skip_serializing_if = "Leaving::is_empty")]
-    pub leaving: Leaving,
+    #[serde(default, skip_serializing_if = "DecommissionedNodes::is_empty")]
+    pub leaving: DecommissionedNodes,
     /// The minimum number of zones for a new protection group, if an operator has allowed fewer than three.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zones: Option<u8>,
@@ -195,7 +195,7 @@ impl MetaState {
 
     /// Like [`MetaState::apply`], but returns [`Applied::Done`] for the commands that grow a volume. There are seven of them per
     /// group, and describing the volume takes time proportional to its number of groups.
-    pub(crate) fn apply_briefly(&mut self, index: u64, command: &Command) -> Outcome {
+    pub(crate) fn apply_without_volume_info(&mut self, index: u64, command: &Command) -> Outcome {
         Outcome(self.try_apply(index, command))
     }
 
@@ -262,7 +262,7 @@ impl MetaState {
             Command::PauseNode { node, until_ms } => self.pause_node(*node, *until_ms),
             Command::MembersSettled { members } => self.members_settled(members),
             Command::Record { after, at_ms, changes } => self.record(*after, *at_ms, changes),
-            Command::Audit { records } => self.keep(records),
+            Command::Audit { records } => self.append_audit_records(records),
         }
     }
 

@@ -276,7 +276,7 @@ pub struct Candidate {
 /// The reply to a candidate writer's long poll.
 #[expect(clippy::large_enum_variant, reason = "it is taken apart at once")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Attended {
+pub enum CandidateReply {
     /// The candidate is now the writer.
     Granted(Grant),
     /// Another engine is the writer, or is about to be. The candidate should poll again immediately.

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use sextant_meta::replacement::{AUTOMATIC_MAX, Heard, decide};
+use sextant_meta::replacement::{AUTOMATIC_MAX, NodeLiveness, decide};
 use sextant_meta::state::{Command, MetaState, NodeRecord, PgMember, PgRecord};
 use sextant_redo::{
     AzId, ClusterId, Copying, Geometry, Lsn, MembershipEpoch, NodeId, Origin, PgId, SegmentKind, Segments,
@@ -101,13 +101,13 @@ fn the_largest_volume_fits() {
     let lost: BTreeMap<NodeId, Duration> =
         alive.iter().take(NODES_PER_AZ as usize).map(|node| (*node, Duration::from_secs(900))).collect();
     let rest = alive.iter().filter(|node| !lost.contains_key(node)).copied().collect();
-    let heard = Heard { alive: rest, silent: lost };
+    let heard = NodeLiveness { alive: rest, silent: lost };
     let (steps, zone_lost) = timed(|| decide(&state, &heard, Duration::from_secs(300)));
     assert_eq!(steps.len(), 0, "no node of the zone is left");
     let one = BTreeMap::from([(NodeId(100), Duration::from_secs(900))]);
     let rest = alive.iter().skip(1).copied().collect();
     let (steps, node_lost) =
-        timed(|| decide(&state, &Heard { alive: rest, silent: one }, Duration::from_secs(300)));
+        timed(|| decide(&state, &NodeLiveness { alive: rest, silent: one }, Duration::from_secs(300)));
     assert_eq!(steps.len(), AUTOMATIC_MAX);
 
     let origin = Origin {

@@ -62,7 +62,7 @@ async fn accept(mut listener: TcpListener, found: mpsc::Sender<(Stream, Caller)>
 }
 
 async fn learn(stream: TcpStream, addr: SocketAddr, found: mpsc::Sender<(Stream, Caller)>) {
-    match inside::accept_anybody(stream).await {
+    match inside::accept_public(stream).await {
         Ok(stream) => {
             let is_member = stream.is_certified();
             // An error only means that the server has stopped.

@@ -25,7 +25,7 @@ struct Live {
 /// A request to change one setting.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Wish {
+pub struct SettingChange {
     /// The setting's key in the configuration file.
     pub key: String,
     /// The new value, as text.
@@ -49,12 +49,12 @@ pub fn offer_number(key: &'static str, least: u64, set: impl Fn(u64) + Send + Sy
 }
 
 /// Returns the settings changed since the process started, by key.
-pub(crate) fn set() -> BTreeMap<&'static str, Value> {
+pub(crate) fn changed_settings() -> BTreeMap<&'static str, Value> {
     live().iter().filter_map(|(key, live)| Some((*key, live.now.clone()?))).collect()
 }
 
 /// Applies a change request and returns the value to display.
-pub(crate) fn take(wish: &Wish) -> Result<Value, (StatusCode, String)> {
+pub(crate) fn apply_change(wish: &SettingChange) -> Result<Value, (StatusCode, String)> {
     let mut live = live();
     let keys: Vec<&str> = live.keys().copied().collect();
     let Some(found) = live.get_mut(wish.key.as_str()) else {
@@ -86,9 +86,14 @@ mod tests {
         let rate = Arc::new(AtomicU64::new(0));
         let taken = rate.clone();
         offer_number("test_rate", 10, move |value| taken.store(value, Ordering::Relaxed));
-        let wish = |key: &str, value: &str| take(&Wish { key: key.to_owned(), value: value.to_owned() });
+        let wish = |key: &str, value: &str| {
+            apply_change(&SettingChange { key: key.to_owned(), value: value.to_owned() })
+        };
         assert_eq!(wish("test_rate", "20"), Ok(20.into()));
-        assert_eq!((rate.load(Ordering::Relaxed), set().get("test_rate")), (20, Some(&20.into())));
+        assert_eq!(
+            (rate.load(Ordering::Relaxed), changed_settings().get("test_rate")),
+            (20, Some(&20.into()))
+        );
         let (status, why) = wish("test_rate", "9").expect_err("too small");
         assert_eq!((status, rate.load(Ordering::Relaxed)), (StatusCode::BAD_REQUEST, 20));
         assert!(why.contains("at least 10"), "{why}");

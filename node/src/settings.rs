@@ -15,7 +15,7 @@ use serde_json::{Map, Value, json};
 use crate::access::Access;
 use crate::config;
 use crate::http::Caller;
-use crate::live::{self, Wish};
+use crate::live::{self, SettingChange};
 
 /// The keys whose values are or may contain secrets.
 const SECRET: [&str; 2] = ["http_token", "encryption_key_command"];
@@ -89,7 +89,7 @@ pub fn publish(settings: Settings) {
 impl Settings {
     /// Returns the settings to display, compared with the file's current contents `now`.
     fn shown(&self, now: Option<&Map<String, Value>>) -> Vec<Setting> {
-        let set = live::set();
+        let set = live::changed_settings();
         let compared = self.settings.iter().cloned().map(|setting| {
             let in_file = now.and_then(|now| now.get(&setting.key));
             if let Some(value) = set.get(setting.key.as_str()) {
@@ -166,7 +166,7 @@ pub(crate) async fn set(
     // Require JSON, because a web page cannot send that content type cross-origin without a preflight.
     let is_json =
         headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind.as_bytes() == b"application/json");
-    let wish: Wish = match serde_json::from_slice(&body) {
+    let wish: SettingChange = match serde_json::from_slice(&body) {
         Ok(wish) if is_json => wish,
         Ok(_) => {
             return json(
@@ -176,7 +176,7 @@ pub(crate) async fn set(
         }
         Err(error) => return json(StatusCode::BAD_REQUEST, &json!({ "error": error.to_string() })),
     };
-    match live::take(&wish) {
+    match live::apply_change(&wish) {
         Ok(value) => {
             tracing::info!(target: "audit", class = "config", address = %caller.addr.ip().to_canonical(), key = wish.key, %value,
                 "a setting was changed while the process runs");

@@ -14,7 +14,7 @@ const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
 ///
 /// # Errors
 /// The connection fails, or the server does not respond in time.
-pub async fn ask(address: impl ToSocketAddrs, within: Duration) -> Result<(), NetError> {
+pub async fn probe(address: impl ToSocketAddrs, within: Duration) -> Result<(), NetError> {
     let asked = async {
         let mut stream = TcpStream::connect(address).await?;
         stream.write_all(&SSL_REQUEST).await?;
@@ -34,7 +34,7 @@ mod tests {
     async fn only_an_answer_counts() {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("free");
         let address = listener.local_addr().expect("bound");
-        let silent = ask(address, Duration::from_millis(50)).await;
+        let silent = probe(address, Duration::from_millis(50)).await;
         assert!(matches!(silent, Err(NetError::TimedOut { .. })), "{silent:?}");
         drop(listener.accept().await.expect("the silent one's"));
         let answers = async {
@@ -44,9 +44,9 @@ mod tests {
             assert_eq!(i32::from_be_bytes([request[4], request[5], request[6], request[7]]), 80_877_103);
             client.write_u8(b'N').await.expect("sent");
         };
-        let (asked, ()) = tokio::join!(ask(address, Duration::from_secs(5)), answers);
+        let (asked, ()) = tokio::join!(probe(address, Duration::from_secs(5)), answers);
         asked.expect("answered");
         drop(listener);
-        assert!(matches!(ask(address, Duration::from_secs(5)).await, Err(NetError::Io(_))));
+        assert!(matches!(probe(address, Duration::from_secs(5)).await, Err(NetError::Io(_))));
     }
 }

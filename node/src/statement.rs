@@ -21,7 +21,7 @@ tokio::task_local! {
 }
 
 /// Runs a session with statement ID tracking enabled.
-pub async fn named<T>(session: impl Future<Output = T>) -> T {
+pub async fn with_statement_ids<T>(session: impl Future<Output = T>) -> T {
     CURRENT.scope(Cell::default(), session).await
 }
 
@@ -56,7 +56,7 @@ mod tests {
     #[tokio::test]
     async fn each_statement_of_a_session_has_an_id() {
         assert_eq!(current(), None, "no session");
-        let (first, again, second) = named(async {
+        let (first, again, second) = with_statement_ids(async {
             let first = current();
             tokio::task::yield_now().await;
             let again = current();

@@ -9,11 +9,11 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::conn::Conn;
-use crate::engines::{Engine, Place};
-use crate::keys::Target;
-use crate::login::{Answer, Login};
-use crate::makeup::{self, Makeup, Status};
-use crate::packet::{self, HEADER, Told, message, put_text};
+use crate::engines::{Engine, SessionSlot};
+use crate::keys::CancelTarget;
+use crate::login::{AuthResponse, Login};
+use crate::makeup::{self, ParameterKind, SessionState};
+use crate::packet::{self, HEADER, RouterError, message, put_text};
 
 /// Timeout for connecting, and for each reply during startup. It is needed because a paused engine's port still accepts
 /// connections.
@@ -32,12 +32,12 @@ const CANNOT_CONNECT_NOW: &str = "57P03";
 pub(crate) struct Backend {
     pub(crate) conn: Conn,
     pub(crate) engine: Arc<Engine>,
-    pub(crate) target: Target,
-    _place: Place,
+    pub(crate) target: CancelTarget,
+    _place: SessionSlot,
 }
 
 /// The party that answers an engine's authentication requests.
-pub(crate) enum Who<'a> {
+pub(crate) enum Authenticator<'a> {
     /// The client itself, on its first connection to an engine.
     Client(&'a mut Conn),
     /// The router, which can log in only if it has the session's SCRAM client key.
@@ -45,13 +45,13 @@ pub(crate) enum Who<'a> {
 }
 
 /// The outcome of an attempt to start a session on an engine.
-pub(crate) enum Begun {
+pub(crate) enum StartupOutcome {
     /// The session started: its connection, its initial state, and the startup messages to forward to a new client.
-    Here(Box<Backend>, Makeup, Vec<Bytes>),
+    Started(Box<Backend>, SessionState, Vec<Bytes>),
     /// The engine rejected the client with this ErrorResponse.
     Refused(Bytes),
     /// The engine is unavailable for the given reason. Try another engine, or retry later.
-    NotNow(String),
+    Unavailable(String),
     /// The client disconnected, as psql does to prompt for a password.
     ClientGone,
 }
@@ -62,7 +62,7 @@ pub(crate) fn is_fatal(body: &[u8]) -> bool {
 }
 
 /// Whether a fatal error reports that the whole engine is shutting down or unavailable, not just this session.
-pub(crate) fn engine_ends(body: &[u8]) -> bool {
+pub(crate) fn is_engine_shutdown(body: &[u8]) -> bool {
     packet::field(body, b'R') == ENGINE_ENDS || packet::field(body, b'C') == CANNOT_CONNECT_NOW
 }
 
@@ -73,8 +73,8 @@ fn asks_client(kind: i32) -> bool {
 }
 
 /// Returns the error for a session that cannot move because the new engine requires a password that only the client knows.
-fn asks_for_password() -> Told {
-    Told {
+fn asks_for_password() -> RouterError {
+    RouterError {
         code: "57P01",
         message: "terminating connection because its engine is gone, and the next one asks for a password"
             .to_owned(),
@@ -84,8 +84,8 @@ fn asks_for_password() -> Told {
 
 /// Returns the error for an engine lost during authentication. The client cannot be asked for its credentials twice on one
 /// connection.
-fn lost_while_asking() -> Told {
-    Told {
+fn lost_while_asking() -> RouterError {
+    RouterError {
         code: "57P03",
         message: "the engine was lost during authentication".to_owned(),
         hint: "Connect again.",
@@ -98,29 +98,33 @@ impl Backend {
         engine: &Arc<Engine>,
         startup: &Bytes,
         writes: bool,
-        who: Who<'_>,
-    ) -> io::Result<Begun> {
-        let place = engine.take_place();
+        who: Authenticator<'_>,
+    ) -> io::Result<StartupOutcome> {
+        let place = engine.register_session();
         let Some(stream) = connect(&engine.address).await? else {
-            return Ok(Begun::NotNow("it does not answer".to_owned()));
+            return Ok(StartupOutcome::Unavailable("it does not answer".to_owned()));
         };
         let mut conn = Conn::new(stream);
         conn.send(startup.clone());
         conn.flush().await?;
-        let target = Target { address: engine.address.clone(), key: (0, 0) };
+        let target = CancelTarget { address: engine.address.clone(), key: (0, 0) };
         let backend = Backend { conn, engine: Arc::clone(engine), target, _place: place };
-        backend.greeted(writes, who).await
+        backend.complete_startup(writes, who).await
     }
 
-    async fn greeted(mut self, writes: bool, mut who: Who<'_>) -> io::Result<Begun> {
-        let (mut makeup, mut greeting, mut was_asked) = (Makeup::default(), Vec::new(), false);
+    async fn complete_startup(
+        mut self,
+        writes: bool,
+        mut who: Authenticator<'_>,
+    ) -> io::Result<StartupOutcome> {
+        let (mut makeup, mut greeting, mut was_asked) = (SessionState::default(), Vec::new(), false);
         loop {
             let patience = if was_asked { JUDGEMENT } else { PATIENCE };
             let answer = match timeout(patience, self.conn.message(ANSWER_MAX)).await {
                 Ok(Ok(answer)) => answer,
-                _ if was_asked => return Ok(Begun::Refused(lost_while_asking().response("FATAL"))),
+                _ if was_asked => return Ok(StartupOutcome::Refused(lost_while_asking().response("FATAL"))),
                 Ok(Err(error)) => return Err(error),
-                Err(_) => return Ok(Begun::NotNow("it does not answer".to_owned())),
+                Err(_) => return Ok(StartupOutcome::Unavailable("it does not answer".to_owned())),
             };
             let mut body = &answer[HEADER..];
             match answer[0] {
@@ -131,13 +135,18 @@ impl Backend {
                         continue;
                     }
                     let client = match &mut who {
-                        Who::Client(client) => client,
-                        Who::Router(login) => {
-                            match login.as_ref().map_or(Answer::Cannot, |login| login.answer(kind, body)) {
-                                Answer::Say(message) => self.conn.send(message),
-                                Answer::Wait => {}
-                                Answer::Cannot => {
-                                    return Ok(Begun::Refused(asks_for_password().response("FATAL")));
+                        Authenticator::Client(client) => client,
+                        Authenticator::Router(login) => {
+                            match login
+                                .as_ref()
+                                .map_or(AuthResponse::NeedsClient, |login| login.answer(kind, body))
+                            {
+                                AuthResponse::Send(message) => self.conn.send(message),
+                                AuthResponse::Wait => {}
+                                AuthResponse::NeedsClient => {
+                                    return Ok(StartupOutcome::Refused(
+                                        asks_for_password().response("FATAL"),
+                                    ));
                                 }
                             }
                             self.conn.flush().await?;
@@ -147,11 +156,11 @@ impl Backend {
                     was_asked = true;
                     greeting.drain(..).chain([answer]).for_each(|message| client.send(message));
                     if client.flush().await.is_err() {
-                        return Ok(Begun::ClientGone);
+                        return Ok(StartupOutcome::ClientGone);
                     }
                     if asks_client(kind) {
                         let Ok(said) = client.message(packet::STARTUP_BYTES_MAX).await else {
-                            return Ok(Begun::ClientGone);
+                            return Ok(StartupOutcome::ClientGone);
                         };
                         self.conn.send(said);
                         // Ignore a send error here, because the next read fails too.
@@ -162,23 +171,23 @@ impl Backend {
                 b'S' => {
                     let (name, value) = packet::text(body);
                     if writes && name == "in_hot_standby" && packet::text(value).0 == "on" && !was_asked {
-                        return Ok(Begun::NotNow("it is still a replica".to_owned()));
+                        return Ok(StartupOutcome::Unavailable("it is still a replica".to_owned()));
                     }
-                    if makeup.note(body) == Status::Clients {
+                    if makeup.record_parameter_status(body) == ParameterKind::ForClient {
                         greeting.push(answer);
                     }
                 }
-                b'E' if engine_ends(body) && !was_asked => {
-                    return Ok(Begun::NotNow(packet::field(body, b'M').to_owned()));
+                b'E' if is_engine_shutdown(body) && !was_asked => {
+                    return Ok(StartupOutcome::Unavailable(packet::field(body, b'M').to_owned()));
                 }
                 // The password has changed, or the role can no longer log in.
-                b'E' if matches!(who, Who::Router(Some(_)))
+                b'E' if matches!(who, Authenticator::Router(Some(_)))
                     && packet::field(body, b'C').starts_with("28") =>
                 {
-                    return Ok(Begun::Refused(asks_for_password().response("FATAL")));
+                    return Ok(StartupOutcome::Refused(asks_for_password().response("FATAL")));
                 }
-                b'E' => return Ok(Begun::Refused(answer)),
-                b'Z' => return Ok(Begun::Here(Box::new(self), makeup, greeting)),
+                b'E' => return Ok(StartupOutcome::Refused(answer)),
+                b'Z' => return Ok(StartupOutcome::Started(Box::new(self), makeup, greeting)),
                 _ => greeting.push(answer),
             }
         }
@@ -187,12 +196,12 @@ impl Backend {
     /// Restores the state `session` on this new connection, whose initial state is `fresh`. `in_failed_block` puts the session
     /// into a failed transaction block, and `after` is a commit LSN that its statements must see. Returns the state that the
     /// engine reports afterwards.
-    pub(crate) async fn become_like(
+    pub(crate) async fn restore_session(
         &mut self,
-        session: &Makeup,
-        mut fresh: Makeup,
+        session: &SessionState,
+        mut fresh: SessionState,
         (in_failed_block, after): (bool, Option<u64>),
-    ) -> io::Result<Makeup> {
+    ) -> io::Result<SessionState> {
         let (messages, mut answers) = session.restore(&fresh);
         self.conn.send(messages);
         if let Some(lsn) = after {
@@ -211,7 +220,7 @@ impl Backend {
             let answer = timeout(PATIENCE, self.conn.message(ANSWER_MAX)).await??;
             let body = &answer[HEADER..];
             match answer[0] {
-                b'S' => _ = fresh.note(body),
+                b'S' => _ = fresh.record_parameter_status(body),
                 b'E' if is_fatal(body) => return Err(io::Error::other(packet::field(body, b'M').to_owned())),
                 b'E' => tracing::debug!(
                     error = packet::field(body, b'M'),
@@ -253,9 +262,9 @@ mod tests {
             })
         };
         let ends = error(&[(b'V', "FATAL"), (b'C', "57P01"), (b'R', ENGINE_ENDS)]);
-        assert!(is_fatal(&ends[HEADER..]) && engine_ends(&ends[HEADER..]));
+        assert!(is_fatal(&ends[HEADER..]) && is_engine_shutdown(&ends[HEADER..]));
         let terminated = error(&[(b'V', "FATAL"), (b'C', "57P01")]);
-        assert!(is_fatal(&terminated[HEADER..]) && !engine_ends(&terminated[HEADER..]));
+        assert!(is_fatal(&terminated[HEADER..]) && !is_engine_shutdown(&terminated[HEADER..]));
         assert!(!is_fatal(&error(&[(b'V', "ERROR")])[HEADER..]));
     }
 }

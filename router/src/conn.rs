@@ -7,7 +7,7 @@ use std::io::{self, ErrorKind, IoSlice};
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::net::TcpStream;
 
-use crate::packet::{self, Garbage};
+use crate::packet::{self, InvalidMessage};
 
 /// Buffer space reserved for a read, in bytes.
 const READ_CHUNK: usize = 16 * 1024;
@@ -36,7 +36,7 @@ impl Conn {
     }
 
     /// Whether output is waiting to be sent.
-    pub(crate) fn is_behind(&self) -> bool {
+    pub(crate) fn has_pending_output(&self) -> bool {
         !self.output.is_empty()
     }
 
@@ -71,7 +71,7 @@ impl Conn {
     pub(crate) async fn flush(&mut self) -> io::Result<()> {
         loop {
             self.try_flush()?;
-            if !self.is_behind() {
+            if !self.has_pending_output() {
                 return Ok(());
             }
             self.stream.writable().await?;
@@ -106,7 +106,7 @@ impl Conn {
     pub(crate) async fn message(&mut self, longest: usize) -> io::Result<Bytes> {
         loop {
             match packet::head(&self.input).map_err(garbage)? {
-                Some((_, len)) if len > longest => return Err(garbage(Garbage)),
+                Some((_, len)) if len > longest => return Err(garbage(InvalidMessage)),
                 Some((_, len)) if len <= self.input.len() => return Ok(self.input.split_to(len).freeze()),
                 _ => self.read().await?,
             }
@@ -114,6 +114,6 @@ impl Conn {
     }
 }
 
-fn garbage(garbage: Garbage) -> io::Error {
+fn garbage(garbage: InvalidMessage) -> io::Error {
     io::Error::new(ErrorKind::InvalidData, garbage)
 }

@@ -13,8 +13,8 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::makeup::Makeup;
-use crate::packet::{self, HEADER, Told};
+use crate::makeup::SessionState;
+use crate::packet::{self, HEADER, RouterError};
 
 /// Maximum bytes retained per unanswered cycle. A larger cycle cannot be resent.
 const KEPT_MAX: usize = 1 << 20;
@@ -28,13 +28,13 @@ pub(crate) const FAILED: u8 = b'E';
 
 /// How an engine was lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Loss {
+pub(crate) enum EngineLoss {
     /// The engine announced its shutdown, so unanswered requests were rolled back or never started.
     Ended,
     /// The connection broke without notice, so unanswered requests may have committed.
     Broken,
     /// The connection to a replica broke without notice. Nothing can have committed there.
-    OfReader,
+    ReplicaBroken,
 }
 
 #[derive(Debug, Default)]
@@ -68,24 +68,24 @@ pub(crate) struct Cycles {
 
 /// How the router handles a client message.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Way {
+pub(crate) enum Disposition {
     /// Forward the message to the engine.
-    On,
+    Forward,
     /// Do not forward the message, and send these replies to the client.
     Answer(Vec<Bytes>),
 }
 
 /// The actions to take after an engine is lost.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct After {
+pub(crate) struct LossOutcome {
     /// Messages to send to the client immediately.
-    pub(crate) told: Vec<Bytes>,
+    pub(crate) client_messages: Vec<Bytes>,
     /// The error that ends the session, if its unanswered requests cannot be resent.
-    pub(crate) ends: Option<Told>,
+    pub(crate) fatal_error: Option<RouterError>,
 }
 
-fn rolled_back() -> Told {
-    Told {
+fn rolled_back() -> RouterError {
+    RouterError {
         code: "40001",
         message: "the transaction was rolled back because its engine is gone".to_owned(),
         hint: "Retry the transaction. The session continues on another engine.",
@@ -93,8 +93,8 @@ fn rolled_back() -> Told {
 }
 
 /// Returns the error for a commit whose outcome is unknown (08007).
-pub(crate) fn unknown() -> Told {
-    Told {
+pub(crate) fn commit_outcome_unknown() -> RouterError {
+    RouterError {
         code: "08007",
         message: "the engine was lost during a commit: its outcome is unknown".to_owned(),
         hint: "The transaction may or may not have committed. Check before retrying it.",
@@ -133,13 +133,13 @@ impl Cycle {
     }
 
     /// Whether the cycle rolls back the transaction block.
-    fn rolls_back(&self, makeup: &Makeup) -> bool {
+    fn rolls_back(&self, makeup: &SessionState) -> bool {
         let text = |message: &Bytes| makeup.text_of(message[0], &message[HEADER..]).is_some_and(rolls_back);
         !self.is_cut && self.messages.iter().any(text)
     }
 
     /// Whether the cycle might have committed the transaction block.
-    fn may_commit(&self, makeup: &Makeup) -> bool {
+    fn may_commit(&self, makeup: &SessionState) -> bool {
         let commits = |message: &Bytes| {
             makeup.text_of(message[0], &message[HEADER..]).map_or(message[0] == b'B', may_commit)
         };
@@ -155,12 +155,12 @@ impl Default for Cycles {
 
 impl Cycles {
     /// Whether no request is in flight and no transaction is open.
-    pub(crate) fn at_rest(&self) -> bool {
-        self.is_quiet() && self.status == IDLE && !self.owes_error
+    pub(crate) fn is_idle(&self) -> bool {
+        self.has_nothing_in_flight() && self.status == IDLE && !self.owes_error
     }
 
     /// Whether no request is in flight.
-    pub(crate) fn is_quiet(&self) -> bool {
+    pub(crate) fn has_nothing_in_flight(&self) -> bool {
         self.waiting.is_empty() && !self.is_skipping
     }
 
@@ -175,19 +175,24 @@ impl Cycles {
     }
 
     /// Registers a request issued by the router, whose responses are hidden from the client.
-    pub(crate) fn ask_ourselves(&mut self) {
+    pub(crate) fn push_internal_request(&mut self) {
         self.waiting.push_back(Cycle { end: Some(b'S'), is_ours: true, ..Cycle::default() });
     }
 
     /// Records a client message and decides how to handle it. `message` may be only the first part of a long message.
-    pub(crate) fn client_says(&mut self, message: &Bytes, is_whole: bool, makeup: &Makeup) -> Way {
+    pub(crate) fn on_client_message(
+        &mut self,
+        message: &Bytes,
+        is_whole: bool,
+        makeup: &SessionState,
+    ) -> Disposition {
         let tag = message[0];
         if self.is_skipping {
             if tag != b'S' {
-                return Way::Answer(Vec::new());
+                return Disposition::Answer(Vec::new());
             }
             self.is_skipping = false;
-            return Way::Answer(vec![packet::ready(self.status)]);
+            return Disposition::Answer(vec![packet::ready(self.status)]);
         }
         if self.owes_error && matches!(tag, b'Q' | b'P' | b'B' | b'D' | b'E' | b'F') {
             self.owes_error = false;
@@ -195,10 +200,10 @@ impl Cycles {
                 self.status = FAILED;
                 let error = rolled_back().response("ERROR");
                 if tag == b'Q' {
-                    return Way::Answer(vec![error, packet::ready(FAILED)]);
+                    return Disposition::Answer(vec![error, packet::ready(FAILED)]);
                 }
                 self.is_skipping = true;
-                return Way::Answer(vec![error]);
+                return Disposition::Answer(vec![error]);
             }
         }
         let is_open = self.waiting.back().is_some_and(|cycle| cycle.end.is_none());
@@ -207,11 +212,11 @@ impl Cycles {
             return match self.waiting.back_mut() {
                 Some(last) => {
                     last.keep(message);
-                    Way::On
+                    Disposition::Forward
                 }
-                None if tag == b'X' => Way::On,
+                None if tag == b'X' => Disposition::Forward,
                 // Discard leftover data of a failed COPY.
-                None => Way::Answer(Vec::new()),
+                None => Disposition::Answer(Vec::new()),
             };
         }
         if !is_open {
@@ -222,11 +227,11 @@ impl Cycles {
             cycle.is_cut |= !is_whole;
             cycle.end = matches!(tag, b'Q' | b'S' | b'F').then_some(tag);
         }
-        Way::On
+        Disposition::Forward
     }
 
     /// Records an engine message. Returns whether to forward it to the client.
-    pub(crate) fn engine_says(&mut self, tag: u8, body: &[u8]) -> bool {
+    pub(crate) fn on_engine_message(&mut self, tag: u8, body: &[u8]) -> bool {
         if matches!(tag, b'A' | b'N' | b'S') {
             return true;
         }
@@ -251,7 +256,7 @@ impl Cycles {
 
     /// Handles the loss of the engine. Returns what to send to the client and whether the session can continue. Afterwards,
     /// [`Cycles::unanswered`] returns the messages to resend.
-    pub(crate) fn lose(&mut self, loss: Loss, makeup: &Makeup) -> After {
+    pub(crate) fn on_engine_lost(&mut self, loss: EngineLoss, makeup: &SessionState) -> LossOutcome {
         self.waiting.retain(|cycle| !cycle.is_ours);
         let mut told = Vec::new();
         while let Some(cycle) = self.waiting.front() {
@@ -259,14 +264,14 @@ impl Cycles {
                 self.status = FAILED;
                 break;
             }
-            let never_ran = !cycle.is_answered && loss != Loss::Broken;
+            let never_ran = !cycle.is_answered && loss != EngineLoss::Broken;
             if never_ran && self.status != IN_BLOCK {
                 break;
             }
-            let may_hold = loss == Loss::Broken && (self.status == IDLE || cycle.may_commit(makeup));
+            let may_hold = loss == EngineLoss::Broken && (self.status == IDLE || cycle.may_commit(makeup));
             let ends_block = cycle.may_commit(makeup);
             if !cycle.has_failed {
-                let error = if may_hold { unknown() } else { rolled_back() };
+                let error = if may_hold { commit_outcome_unknown() } else { rolled_back() };
                 told.push(error.response("ERROR"));
             }
             if self.status != IDLE {
@@ -281,7 +286,7 @@ impl Cycles {
         }
         self.owes_error |= self.status == IN_BLOCK;
         let ends = self.waiting.iter().any(|cycle| cycle.is_cut).then(rolled_back);
-        After { told, ends }
+        LossOutcome { client_messages: told, fatal_error: ends }
     }
 }
 
@@ -301,30 +306,33 @@ mod tests {
     fn session(status: u8, said: &[Bytes]) -> Cycles {
         let mut cycles = Cycles { status, ..Cycles::default() };
         for message in said {
-            assert_eq!(cycles.client_says(message, true, &Makeup::default()), Way::On);
+            assert_eq!(
+                cycles.on_client_message(message, true, &SessionState::default()),
+                Disposition::Forward
+            );
         }
         cycles
     }
 
     /// Summarizes the messages for the client as SQLSTATEs and transaction statuses.
-    fn told(after: After) -> String {
-        if after.ends.is_some() {
+    fn told(after: LossOutcome) -> String {
+        if after.fatal_error.is_some() {
             return "ends".to_owned();
         }
         let word = |message: &Bytes| match message[0] {
             b'E' => packet::field(&message[HEADER..], b'C').to_owned(),
             _ => char::from(message[HEADER]).to_string(),
         };
-        after.told.iter().map(word).collect::<Vec<_>>().join(" ")
+        after.client_messages.iter().map(word).collect::<Vec<_>>().join(" ")
     }
 
     #[test]
     fn what_becomes_of_a_statement_when_its_engine_is_lost() {
-        use Loss::{Broken, Ended, OfReader};
+        use EngineLoss::{Broken, Ended, ReplicaBroken};
         for (status, text, loss, expected, again) in [
             (IDLE, "insert", Broken, "08007 I", 0),
             (IDLE, "insert", Ended, "", 1),
-            (IDLE, "select", OfReader, "", 1),
+            (IDLE, "select", ReplicaBroken, "", 1),
             (IN_BLOCK, "insert", Broken, "40001 E", 0),
             (IN_BLOCK, "commit", Broken, "08007 I", 0),
             (IN_BLOCK, "commit", Ended, "40001 I", 0),
@@ -333,71 +341,86 @@ mod tests {
             (FAILED, "rollback", Ended, "", 1),
         ] {
             let mut cycles = session(status, &[query(text)]);
-            let got = told(cycles.lose(loss, &Makeup::default()));
+            let got = told(cycles.on_engine_lost(loss, &SessionState::default()));
             assert_eq!((got.as_str(), cycles.unanswered().count()), (expected, again), "{text} {loss:?}");
         }
     }
 
     #[test]
     fn an_idle_transaction_is_answered_with_its_loss_at_the_next_statement() {
-        let makeup = Makeup::default();
+        let makeup = SessionState::default();
         let lost = || {
             let mut cycles = session(IN_BLOCK, &[]);
-            assert_eq!(told(cycles.lose(Loss::Broken, &makeup)), "");
-            assert!(cycles.in_failed_block() && !cycles.at_rest());
+            assert_eq!(told(cycles.on_engine_lost(EngineLoss::Broken, &makeup)), "");
+            assert!(cycles.in_failed_block() && !cycles.is_idle());
             cycles
         };
-        let Way::Answer(answer) = lost().client_says(&query("commit"), true, &makeup) else {
+        let Disposition::Answer(answer) = lost().on_client_message(&query("commit"), true, &makeup) else {
             panic!("an error")
         };
-        assert_eq!(told(After { told: answer, ends: None }), "40001 E");
-        assert_eq!(lost().client_says(&query("ROLLBACK;"), true, &makeup), Way::On);
+        assert_eq!(told(LossOutcome { client_messages: answer, fatal_error: None }), "40001 E");
+        assert_eq!(lost().on_client_message(&query("ROLLBACK;"), true, &makeup), Disposition::Forward);
         let mut cycles = lost();
         let parse =
             packet::message(b'P', |out| ["", "select 1"].iter().for_each(|text| packet::put_text(out, text)));
-        let Way::Answer(answer) = cycles.client_says(&parse, true, &makeup) else { panic!("an error") };
-        assert_eq!(told(After { told: answer, ends: None }), "40001");
-        assert_eq!(cycles.client_says(&plain(b'E'), true, &makeup), Way::Answer(Vec::new()));
-        assert_eq!(cycles.client_says(&plain(b'S'), true, &makeup), Way::Answer(vec![packet::ready(FAILED)]));
-        assert_eq!(cycles.client_says(&query("select 1"), true, &makeup), Way::On, "the engine refuses it");
+        let Disposition::Answer(answer) = cycles.on_client_message(&parse, true, &makeup) else {
+            panic!("an error")
+        };
+        assert_eq!(told(LossOutcome { client_messages: answer, fatal_error: None }), "40001");
+        assert_eq!(cycles.on_client_message(&plain(b'E'), true, &makeup), Disposition::Answer(Vec::new()));
+        assert_eq!(
+            cycles.on_client_message(&plain(b'S'), true, &makeup),
+            Disposition::Answer(vec![packet::ready(FAILED)])
+        );
+        assert_eq!(
+            cycles.on_client_message(&query("select 1"), true, &makeup),
+            Disposition::Forward,
+            "the engine refuses it"
+        );
     }
 
     #[test]
     fn the_rest_of_a_cycle_is_skipped_and_what_was_begun_is_not_said_again() {
-        let makeup = Makeup::default();
+        let makeup = SessionState::default();
         let mut cycles = session(IDLE, &[query("select 1"), query("select 2"), plain(b'E')]);
-        cycles.engine_says(b'D', b"");
-        assert_eq!(told(cycles.lose(Loss::Ended, &makeup)), "40001 I");
+        cycles.on_engine_message(b'D', b"");
+        assert_eq!(told(cycles.on_engine_lost(EngineLoss::Ended, &makeup)), "40001 I");
         assert_eq!(cycles.unanswered().count(), 2, "the second query and what follows it");
-        assert_eq!(told(cycles.lose(Loss::Broken, &makeup)), "08007 I 08007");
-        assert!(!cycles.is_quiet());
-        assert_eq!(cycles.client_says(&plain(b'S'), true, &makeup), Way::Answer(vec![packet::ready(IDLE)]));
-        assert!(cycles.at_rest());
+        assert_eq!(told(cycles.on_engine_lost(EngineLoss::Broken, &makeup)), "08007 I 08007");
+        assert!(!cycles.has_nothing_in_flight());
+        assert_eq!(
+            cycles.on_client_message(&plain(b'S'), true, &makeup),
+            Disposition::Answer(vec![packet::ready(IDLE)])
+        );
+        assert!(cycles.is_idle());
     }
 
     #[test]
     fn a_copy_of_the_extended_protocol_is_answered_once() {
         let mut cycles = session(IDLE, &[plain(b'E'), plain(b'S')]);
-        cycles.engine_says(b'G', b"");
+        cycles.on_engine_message(b'G', b"");
         for tag in [b'd', b'c', b'S'] {
-            assert_eq!(cycles.client_says(&plain(tag), true, &Makeup::default()), Way::On);
+            assert_eq!(
+                cycles.on_client_message(&plain(tag), true, &SessionState::default()),
+                Disposition::Forward
+            );
         }
-        cycles.engine_says(b'Z', b"I");
-        assert!(cycles.at_rest());
+        cycles.on_engine_message(b'Z', b"I");
+        assert!(cycles.is_idle());
     }
 
     #[test]
     fn what_is_too_long_to_keep_ends_the_session_that_would_need_it() {
         let long = query(&"x".repeat(KEPT_MAX));
         let mut cycles = session(IDLE, &[long]);
-        assert_eq!(told(cycles.lose(Loss::Ended, &Makeup::default())), "ends");
+        assert_eq!(told(cycles.on_engine_lost(EngineLoss::Ended, &SessionState::default())), "ends");
     }
 
     #[test]
     fn nobody_hears_of_the_routers_own_questions() {
         let mut cycles = Cycles::default();
-        cycles.ask_ourselves();
-        assert!(!cycles.engine_says(b'1', b"") && !cycles.engine_says(b'Z', b"I"));
-        assert!(cycles.at_rest() && cycles.engine_says(b'C', b""));
+        cycles.push_internal_request();
+        assert!(!cycles.on_engine_message(b'1', b"") && !cycles.on_engine_message(b'Z', b"I"));
+        assert!(cycles.is_idle() && cycles.on_engine_message(b'C', b""));
     }
 }

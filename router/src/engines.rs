@@ -38,30 +38,30 @@ pub(crate) struct Engine {
     pub(crate) address: String,
     /// The volume epoch under which the engine writes, or `None` for a replica.
     pub(crate) epoch: Option<VolumeEpoch>,
-    places: Arc<Places>,
+    places: Arc<SessionCounts>,
 }
 
 /// Counts this router's sessions on one engine.
 #[derive(Debug, Default)]
-struct Places {
+struct SessionCounts {
     taken: AtomicUsize,
     /// Number of sessions that should move to less loaded replicas.
     too_many: AtomicUsize,
 }
 
 /// A guard that counts one session on an engine until it is dropped.
-pub(crate) struct Place(Arc<Places>);
+pub(crate) struct SessionSlot(Arc<SessionCounts>);
 
-impl Drop for Place {
+impl Drop for SessionSlot {
     fn drop(&mut self) {
         self.0.taken.fetch_sub(1, Relaxed);
     }
 }
 
 impl Engine {
-    pub(crate) fn take_place(&self) -> Place {
+    pub(crate) fn register_session(&self) -> SessionSlot {
         self.places.taken.fetch_add(1, Relaxed);
-        Place(Arc::clone(&self.places))
+        SessionSlot(Arc::clone(&self.places))
     }
 
     pub(crate) fn sessions(&self) -> usize {
@@ -70,7 +70,7 @@ impl Engine {
 
     /// Whether the calling session should move to another replica for load balancing. A true result uses up one of the pending
     /// moves.
-    pub(crate) fn gives_away(&self) -> bool {
+    pub(crate) fn claim_rebalance_move(&self) -> bool {
         let fewer = |many: usize| many.checked_sub(1);
         self.places.too_many.fetch_update(Relaxed, Relaxed, fewer).is_ok()
     }
@@ -133,7 +133,7 @@ impl State {
     }
 
     /// Rebalances readers: replicas with more than their share of sessions are marked to give up the excess.
-    fn spread(&self, lag_max: Duration) {
+    fn rebalance_readers(&self, lag_max: Duration) {
         let near: Vec<&Engine> = self
             .replicas
             .iter()
@@ -162,9 +162,9 @@ impl State {
 }
 
 /// A guard that marks a session as waiting for an engine; see [`Engines::wait_for_one`].
-pub(crate) struct Waits<'a>(&'a watch::Sender<usize>);
+pub(crate) struct EngineWaitGuard<'a>(&'a watch::Sender<usize>);
 
-impl Drop for Waits<'_> {
+impl Drop for EngineWaitGuard<'_> {
     fn drop(&mut self) {
         self.0.send_modify(|waiting| *waiting -= 1);
     }
@@ -183,7 +183,7 @@ pub(crate) struct Engines {
     doubted: Notify,
     /// Number of sessions waiting for an engine.
     waiting: watch::Sender<usize>,
-    places: Mutex<BTreeMap<String, Arc<Places>>>,
+    places: Mutex<BTreeMap<String, Arc<SessionCounts>>>,
 }
 
 impl Engines {
@@ -205,21 +205,21 @@ impl Engines {
         self.state.subscribe()
     }
 
-    pub(crate) fn now(&self) -> State {
+    pub(crate) fn current_state(&self) -> State {
         self.state.borrow().clone()
     }
 
     /// Reports that `engine` is unreachable. If it is the writer, no session is routed to it until it passes a health check.
-    pub(crate) fn doubt(&self, engine: &Engine) {
+    pub(crate) fn report_unreachable(&self, engine: &Engine) {
         if self.state.borrow().writer.as_ref().is_some_and(|writer| writer.epoch == engine.epoch) {
             self.doubted.notify_one();
         }
     }
 
     /// Registers a session as waiting for an engine until the guard is dropped. This makes a paused writer resume.
-    pub(crate) fn wait_for_one(&self) -> Waits<'_> {
+    pub(crate) fn register_waiter(&self) -> EngineWaitGuard<'_> {
         self.waiting.send_modify(|waiting| *waiting += 1);
-        Waits(&self.waiting)
+        EngineWaitGuard(&self.waiting)
     }
 
     /// Resumes the paused writer as soon as a session is waiting for an engine.
@@ -227,7 +227,7 @@ impl Engines {
         let Some(engine) = resting else { return std::future::pending().await };
         // The sender lives as long as `self`.
         let _ = self.waiting.subscribe().wait_for(|waiting| *waiting > 0).await;
-        match sql_port::ask(&engine.advertise, WAKES).await {
+        match sql_port::probe(&engine.advertise, WAKES).await {
             Ok(()) => tracing::info!(instance = engine.instance, "paused engine resumed"),
             Err(error) => {
                 tracing::warn!(%error, instance = engine.instance, "paused engine did not resume")
@@ -238,10 +238,10 @@ impl Engines {
 
     /// Keeps the engine state up to date. This never returns.
     pub(crate) async fn follow(&self) {
-        tokio::join!(self.ask(), self.find_writer(), self.measure());
+        tokio::join!(self.poll_metadata(), self.find_writer(), self.measure());
     }
 
-    async fn ask(&self) {
+    async fn poll_metadata(&self) {
         let (mut known, mut said) = (None, String::new());
         loop {
             let answer = match self.meta.engines(&self.volume, known).await {
@@ -363,7 +363,7 @@ impl Engines {
             self.state.send_if_modified(|state| {
                 (state.replicas, state.leaving) = (replicas, leaving);
                 if has_come {
-                    state.spread(self.lag_max);
+                    state.rebalance_readers(self.lag_max);
                 }
                 has_changed
             });
@@ -416,7 +416,7 @@ mod tests {
     use super::*;
 
     fn engine(instance: &str, epoch: Option<u64>, sessions: usize) -> Arc<Engine> {
-        let places = Places { taken: AtomicUsize::new(sessions), ..Places::default() };
+        let places = SessionCounts { taken: AtomicUsize::new(sessions), ..SessionCounts::default() };
         Arc::new(Engine {
             instance: instance.to_owned(),
             address: String::new(),
@@ -480,12 +480,12 @@ mod tests {
             replica("far", 9, None),
         ];
         let state = State { replicas, ..State::default() };
-        state.spread(LAG_MAX);
+        state.rebalance_readers(LAG_MAX);
         let moves = |place: usize| {
             let engine = &state.replicas[place].engine;
-            (0..10).filter(|_| engine.gives_away()).count()
+            (0..10).filter(|_| engine.claim_rebalance_move()).count()
         };
         assert_eq!([0, 1, 2, 3].map(moves), [4, 0, 0, 0]);
-        State::default().spread(LAG_MAX);
+        State::default().rebalance_readers(LAG_MAX);
     }
 }

@@ -19,14 +19,14 @@ const PATIENCE: Duration = Duration::from_secs(3);
 
 /// The destination of a session's cancel requests.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Target {
+pub(crate) struct CancelTarget {
     /// The `host:port` of the engine.
     pub(crate) address: String,
     /// The engine's own cancel key for the session: process ID and secret.
     pub(crate) key: (i32, i32),
 }
 
-impl Target {
+impl CancelTarget {
     /// Sends a CancelRequest for the session to its engine.
     pub(crate) async fn cancel(&self) {
         let ask = async {
@@ -42,7 +42,7 @@ impl Target {
 #[derive(Debug)]
 struct Entry {
     secret: i32,
-    target: Option<Target>,
+    target: Option<CancelTarget>,
 }
 
 #[derive(Debug, Default)]
@@ -53,7 +53,7 @@ struct Given {
 
 /// The registry that maps the router's cancel keys to sessions.
 #[derive(Debug, Default)]
-pub(crate) struct Keys {
+pub(crate) struct CancelKeys {
     given: Mutex<Given>,
     secrets: RandomState,
 }
@@ -61,13 +61,13 @@ pub(crate) struct Keys {
 /// A session's cancel key, which is unregistered on drop.
 #[derive(Debug)]
 pub(crate) struct Key {
-    keys: Arc<Keys>,
+    keys: Arc<CancelKeys>,
     pub(crate) process: i32,
     pub(crate) secret: i32,
 }
 
-impl Keys {
-    pub(crate) fn give(self: &Arc<Keys>) -> Key {
+impl CancelKeys {
+    pub(crate) fn allocate(self: &Arc<CancelKeys>) -> Key {
         let mut given = self.given.lock();
         let process = loop {
             given.last += 1;
@@ -83,7 +83,7 @@ impl Keys {
     }
 
     /// Returns the cancel destination of the session with this key, if the secret matches.
-    pub(crate) fn find(&self, process: i32, secret: i32) -> Option<Target> {
+    pub(crate) fn find(&self, process: i32, secret: i32) -> Option<CancelTarget> {
         let given = self.given.lock();
         given.sessions.get(&process).filter(|entry| entry.secret == secret)?.target.clone()
     }
@@ -91,7 +91,7 @@ impl Keys {
 
 impl Key {
     /// Records the engine that the session is now connected to, if any.
-    pub(crate) fn leads_to(&self, target: Option<Target>) {
+    pub(crate) fn set_target(&self, target: Option<CancelTarget>) {
         if let Some(entry) = self.keys.given.lock().sessions.get_mut(&self.process) {
             entry.target = target;
         }
@@ -110,11 +110,11 @@ mod tests {
 
     #[test]
     fn only_the_right_secret_leads_to_a_session() {
-        let keys = Arc::<Keys>::default();
-        let (key, other) = (keys.give(), keys.give());
+        let keys = Arc::<CancelKeys>::default();
+        let (key, other) = (keys.allocate(), keys.allocate());
         assert_eq!(keys.find(key.process, key.secret), None, "it is nowhere yet");
-        let target = Target { address: "a:1".to_owned(), key: (1, 2) };
-        key.leads_to(Some(target.clone()));
+        let target = CancelTarget { address: "a:1".to_owned(), key: (1, 2) };
+        key.set_target(Some(target.clone()));
         assert_eq!(keys.find(key.process, key.secret), Some(target));
         assert_eq!(keys.find(key.process, key.secret ^ 1), None);
         assert_eq!(keys.find(other.process, other.secret), None);

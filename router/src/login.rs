@@ -13,8 +13,8 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::{BufMut, Bytes};
 use rustls::crypto::aws_lc_rs::hpke::DH_KEM_X25519_HKDF_SHA256_AES_256 as SUITE;
 use rustls::crypto::hpke::{EncapsulatedSecret, Hpke, HpkePrivateKey};
-pub(crate) use sextant_node::router_key::ASKS;
 use sextant_node::router_key::PURPOSE;
+pub(crate) use sextant_node::router_key::ROUTER_KEY_PARAMETER;
 use sextant_values::password::{Key, hash, keyed_hash};
 
 use crate::packet::{message, put_text, text};
@@ -54,12 +54,12 @@ pub(crate) struct Login {
 
 /// The router's response to an authentication request.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Answer {
-    Say(Bytes),
+pub(crate) enum AuthResponse {
+    Send(Bytes),
     /// No reply is needed; the engine sends the next message.
     Wait,
     /// The request cannot be answered without the client.
-    Cannot,
+    NeedsClient,
 }
 
 impl Login {
@@ -69,19 +69,19 @@ impl Login {
     }
 
     /// Returns the response to an authentication request of type `kind`.
-    pub(crate) fn answer(&self, kind: i32, body: &[u8]) -> Answer {
+    pub(crate) fn answer(&self, kind: i32, body: &[u8]) -> AuthResponse {
         match kind {
             10 if offers(body) => {
                 let first = format!("n,,{}", self.first());
-                Answer::Say(message(b'p', |out| {
+                AuthResponse::Send(message(b'p', |out| {
                     put_text(out, MECHANISM);
                     out.put_u32(first.len() as u32);
                     out.put_slice(first.as_bytes());
                 }))
             }
-            11 => self.prove(body).map_or(Answer::Cannot, Answer::Say),
-            12 => Answer::Wait,
-            _ => Answer::Cannot,
+            11 => self.prove(body).map_or(AuthResponse::NeedsClient, AuthResponse::Send),
+            12 => AuthResponse::Wait,
+            _ => AuthResponse::NeedsClient,
         }
     }
 
@@ -137,21 +137,21 @@ mod tests {
     #[test]
     fn the_proof_gives_the_client_key_back() {
         let login = Login::new([9; 32], [1; 18]);
-        assert_eq!(login.answer(3, b""), Answer::Cannot, "a password in clear");
-        assert_eq!(login.answer(10, b"SCRAM-SHA-256-PLUS\0\0"), Answer::Cannot);
-        let Answer::Say(first) = login.answer(10, b"SCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0\0") else {
+        assert_eq!(login.answer(3, b""), AuthResponse::NeedsClient, "a password in clear");
+        assert_eq!(login.answer(10, b"SCRAM-SHA-256-PLUS\0\0"), AuthResponse::NeedsClient);
+        let AuthResponse::Send(first) = login.answer(10, b"SCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0\0") else {
             panic!("offered")
         };
         let first = String::from_utf8_lossy(&first[HEADER + MECHANISM.len() + 5..]).into_owned();
         let bare = first.strip_prefix("n,,").expect("no channel binding");
         let challenge = format!("{}xyz,s=AAAA,i=4096", bare.strip_prefix("n=,").expect("a nonce"));
-        let Answer::Say(last) = login.answer(11, challenge.as_bytes()) else { panic!("a proof") };
+        let AuthResponse::Send(last) = login.answer(11, challenge.as_bytes()) else { panic!("a proof") };
         let last = String::from_utf8_lossy(&last[HEADER..]).into_owned();
         let (before, proof) = last.rsplit_once(",p=").expect("a proof");
         let mut key: Key = BASE64.decode(proof).expect("base64").try_into().expect("32 bytes");
         let signature = keyed_hash(&hash(&[9; 32]), &[format!("{bare},{challenge},{before}").as_bytes()]);
         key.iter_mut().zip(signature).for_each(|(byte, mask)| *byte ^= mask);
         assert_eq!(key, [9; 32]);
-        assert_eq!(login.answer(11, b"r=another,s=AAAA,i=4096"), Answer::Cannot);
+        assert_eq!(login.answer(11, b"r=another,s=AAAA,i=4096"), AuthResponse::NeedsClient);
     }
 }

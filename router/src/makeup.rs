@@ -24,7 +24,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 use crate::packet::{self, message, put_text};
 
 /// The startup setting that tells an engine that its client is a router.
-pub(crate) const ASKS: &str = "sextant.router";
+pub(crate) const ROUTER_SETTING: &str = "sextant.router";
 /// The setting that passes the newest acknowledged commit LSN to a replica; see [`await_commit`].
 const ACKNOWLEDGED: &str = "sextant.acknowledged";
 const OURS: &str = "sextant.";
@@ -48,42 +48,44 @@ struct Prepared {
 
 /// The state needed to recreate a session on another engine.
 #[derive(Debug, Default)]
-pub(crate) struct Makeup {
+pub(crate) struct SessionState {
     /// The parameters reported to the client in ParameterStatus, with the values that it last received.
     told: BTreeMap<String, String>,
     set: BTreeMap<String, String>,
     prepared: BTreeMap<String, Prepared>,
     /// The Parse message of the unnamed statement.
     unnamed: Option<Bytes>,
-    kept: Option<String>,
+    unmovable_state: Option<String>,
     /// The SCRAM client key for re-authentication, as encrypted by the engine.
     login: Option<String>,
 }
 
 /// The kind of a ParameterStatus message.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Status {
+pub(crate) enum ParameterKind {
     /// An ordinary parameter, to be forwarded to the client.
-    Clients,
+    ForClient,
     /// Session state for the router only.
-    Ours,
+    ForRouter,
     /// The LSN of a commit, for the router only.
     Commit(u64),
 }
 
-impl Makeup {
+impl SessionState {
     /// Records the body of a ParameterStatus message and returns its kind.
-    pub(crate) fn note(&mut self, body: &[u8]) -> Status {
+    pub(crate) fn record_parameter_status(&mut self, body: &[u8]) -> ParameterKind {
         let (name, rest) = packet::text(body);
         let (value, _) = packet::text(rest);
         let Some(ours) = name.strip_prefix(OURS) else {
             self.told.insert(name.to_owned(), value.to_owned());
-            return Status::Clients;
+            return ParameterKind::ForClient;
         };
         match ours.split_once('.') {
-            None if ours == "kept" => self.kept = Some(value.to_owned()),
+            None if ours == "kept" => self.unmovable_state = Some(value.to_owned()),
             None if ours == "login" => self.login = Some(value.to_owned()),
-            None if ours == "commit" => return value.parse().map_or(Status::Ours, Status::Commit),
+            None if ours == "commit" => {
+                return value.parse().map_or(ParameterKind::ForRouter, ParameterKind::Commit);
+            }
             Some(("set", name)) => _ = self.set.insert(name.to_owned(), value.to_owned()),
             Some(("prepared", name)) => match value.split_once(';') {
                 Some((types, text)) => {
@@ -94,11 +96,11 @@ impl Makeup {
             },
             _ => {}
         }
-        Status::Ours
+        ParameterKind::ForRouter
     }
 
     /// Tracks the unnamed prepared statement, which lasts until the client's next unnamed Parse or simple query.
-    pub(crate) fn client_says(&mut self, tag: u8, message: &[u8]) {
+    pub(crate) fn on_client_message(&mut self, tag: u8, message: &[u8]) {
         match tag {
             b'P' if message.get(packet::HEADER) == Some(&0) => {
                 // Only the first part of a long message is available here, and that cannot be replayed.
@@ -111,8 +113,8 @@ impl Makeup {
     }
 
     /// Describes the state that prevents the session from being moved, if any.
-    pub(crate) fn kept(&self) -> Option<&str> {
-        match &self.kept {
+    pub(crate) fn unmovable_state(&self) -> Option<&str> {
+        match &self.unmovable_state {
             Some(kept) if kept.is_empty() => None,
             Some(kept) => Some(kept),
             None => Some("an engine of an older build"),
@@ -144,7 +146,7 @@ impl Makeup {
 
     /// Builds the messages that turn a new session with the state `fresh` into this one, and counts the ReadyForQuery replies to
     /// expect. Each item has its own Sync, so one failure does not affect the others.
-    pub(crate) fn restore(&self, fresh: &Makeup) -> (Bytes, usize) {
+    pub(crate) fn restore(&self, fresh: &SessionState) -> (Bytes, usize) {
         let (mut out, mut answers) = (BytesMut::new(), 0);
         let told = self
             .told
@@ -173,9 +175,9 @@ impl Makeup {
 
     /// Adopts the state that the new engine reported after [`Makeup::restore`]. Returns ParameterStatus messages for the client,
     /// for values that changed.
-    pub(crate) fn replace(&mut self, restored: Makeup) -> Vec<Bytes> {
+    pub(crate) fn replace(&mut self, restored: SessionState) -> Vec<Bytes> {
         let unnamed = self.unnamed.take();
-        let before = std::mem::replace(self, Makeup { unnamed, ..restored });
+        let before = std::mem::replace(self, SessionState { unnamed, ..restored });
         for name in before.prepared.keys().filter(|name| !self.prepared.contains_key(*name)) {
             tracing::warn!(name, "a prepared statement could not be recreated on the new engine");
         }
@@ -237,10 +239,10 @@ fn sync(out: &mut BytesMut) {
 mod tests {
     use super::*;
 
-    fn made(notes: &[(&str, &str)]) -> Makeup {
-        let mut makeup = Makeup::default();
+    fn made(notes: &[(&str, &str)]) -> SessionState {
+        let mut makeup = SessionState::default();
         for (name, value) in notes {
-            makeup.note(format!("{name}\0{value}\0").as_bytes());
+            makeup.record_parameter_status(format!("{name}\0{value}\0").as_bytes());
         }
         makeup
     }
@@ -269,8 +271,8 @@ mod tests {
             ("sextant.prepared.two", ";select 2"),
             ("sextant.prepared.two", ""),
         ]);
-        session.client_says(b'P', b"P\0\0\0\x0e\0select\0\0\0");
-        assert_eq!(session.kept(), None);
+        session.on_client_message(b'P', b"P\0\0\0\x0e\0select\0\0\0");
+        assert_eq!(session.unmovable_state(), None);
         let fresh = made(&[("server_version", "16"), ("TimeZone", "UTC"), ("sextant.kept", "")]);
         let (messages, answers) = session.restore(&fresh);
         let said = shown(&messages);
@@ -283,15 +285,18 @@ mod tests {
         assert_eq!(news.iter().map(|one| shown(one)).collect::<String>(), "S(server_version|16) ");
         assert!(session.unnamed.is_some());
         // A truncated Parse must not be replayed: the engine would read the following messages as its remainder.
-        session.client_says(b'P', b"P\0\x10\0\0\0select");
+        session.on_client_message(b'P', b"P\0\x10\0\0\0select");
         assert!(session.unnamed.is_none());
     }
 
     #[test]
     fn what_cannot_be_moved_is_known() {
-        assert!(Makeup::default().kept().is_some_and(|why| why.contains("older")));
-        assert_eq!(made(&[("sextant.kept", "temporary tables")]).kept(), Some("temporary tables"));
-        assert_eq!(Makeup::default().note(b"sextant.commit\x0077\0"), Status::Commit(77));
+        assert!(SessionState::default().unmovable_state().is_some_and(|why| why.contains("older")));
+        assert_eq!(made(&[("sextant.kept", "temporary tables")]).unmovable_state(), Some("temporary tables"));
+        assert_eq!(
+            SessionState::default().record_parameter_status(b"sextant.commit\x0077\0"),
+            ParameterKind::Commit(77)
+        );
     }
 
     #[test]

@@ -7,7 +7,7 @@ use prometheus::{
     register_int_counter, register_int_gauge_vec,
 };
 
-use crate::run::Side;
+use crate::run::RouterPort;
 
 static SESSIONS: LazyLock<IntGaugeVec> = LazyLock::new(|| {
     let opts = Opts::new("sextant_router_sessions", "Client sessions, by router port");
@@ -39,7 +39,7 @@ pub(crate) static GIVEN_UP: LazyLock<IntCounter> = LazyLock::new(|| {
 
 /// Registers all metrics, so that they are exported before their first use.
 pub(crate) fn register() {
-    for side in [Side::Writer, Side::Reader] {
+    for side in [RouterPort::Writer, RouterPort::Reader] {
         SESSIONS.with_label_values(&[side.name()]);
     }
     LazyLock::force(&MOVED);
@@ -48,22 +48,25 @@ pub(crate) fn register() {
 }
 
 /// A guard that counts a session in the sessions gauge until it is dropped.
-pub(crate) struct Counted(IntGauge);
+pub(crate) struct SessionGaugeGuard(IntGauge);
 
-impl Drop for Counted {
+impl Drop for SessionGaugeGuard {
     fn drop(&mut self) {
         self.0.dec();
     }
 }
 
 /// Counts a new session on the port `side`.
-pub(crate) fn session(side: Side) -> Counted {
+pub(crate) fn session(side: RouterPort) -> SessionGaugeGuard {
     let gauge = SESSIONS.with_label_values(&[side.name()]);
     gauge.inc();
-    Counted(gauge)
+    SessionGaugeGuard(gauge)
 }
 
 /// Returns the current number of sessions on both ports.
 pub(crate) fn sessions() -> i64 {
-    [Side::Writer, Side::Reader].map(|side| SESSIONS.with_label_values(&[side.name()]).get()).iter().sum()
+    [RouterPort::Writer, RouterPort::Reader]
+        .map(|side| SESSIONS.with_label_values(&[side.name()]).get())
+        .iter()
+        .sum()
 }

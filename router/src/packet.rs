@@ -16,11 +16,11 @@ const GSS: i32 = 80_877_104;
 /// The error for input that is not a valid PostgreSQL protocol message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("invalid PostgreSQL protocol message")]
-pub(crate) struct Garbage;
+pub(crate) struct InvalidMessage;
 
 /// A client's first packet.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum First {
+pub(crate) enum InitialPacket {
     /// An SSLRequest or GSSENCRequest, with its raw packet.
     Encryption(Bytes),
     /// A CancelRequest.
@@ -30,11 +30,11 @@ pub(crate) enum First {
 }
 
 /// Removes the client's first packet from `buffer`. Returns `None` if it is incomplete.
-pub(crate) fn first(buffer: &mut BytesMut) -> Result<Option<First>, Garbage> {
+pub(crate) fn take_initial_packet(buffer: &mut BytesMut) -> Result<Option<InitialPacket>, InvalidMessage> {
     let Some(mut head) = buffer.get(..4) else { return Ok(None) };
     let len = usize::try_from(head.get_i32()).unwrap_or(0);
     if !(8..=STARTUP_BYTES_MAX).contains(&len) {
-        return Err(Garbage);
+        return Err(InvalidMessage);
     }
     if buffer.len() < len {
         return Ok(None);
@@ -42,10 +42,12 @@ pub(crate) fn first(buffer: &mut BytesMut) -> Result<Option<First>, Garbage> {
     let packet = buffer.split_to(len).freeze();
     let mut body = &packet[4..];
     Ok(Some(match body.get_i32() {
-        SSL | GSS => First::Encryption(packet),
-        CANCEL if body.len() == 8 => First::Cancel { process: body.get_i32(), secret: body.get_i32() },
-        CANCEL => return Err(Garbage),
-        _ => First::Session(packet),
+        SSL | GSS => InitialPacket::Encryption(packet),
+        CANCEL if body.len() == 8 => {
+            InitialPacket::Cancel { process: body.get_i32(), secret: body.get_i32() }
+        }
+        CANCEL => return Err(InvalidMessage),
+        _ => InitialPacket::Session(packet),
     }))
 }
 
@@ -64,11 +66,11 @@ pub(crate) fn with_setting(packet: &Bytes, name: &str, value: &str) -> Bytes {
 }
 
 /// Returns the type and total length of the message at the start of `bytes`, or `None` if its header is incomplete.
-pub(crate) fn head(bytes: &[u8]) -> Result<Option<(u8, usize)>, Garbage> {
+pub(crate) fn head(bytes: &[u8]) -> Result<Option<(u8, usize)>, InvalidMessage> {
     let Some(mut len) = bytes.get(1..HEADER) else { return Ok(None) };
-    let len = usize::try_from(len.get_i32()).map_err(|_| Garbage)?;
+    let len = usize::try_from(len.get_i32()).map_err(|_| InvalidMessage)?;
     if len < 4 || !bytes[0].is_ascii_alphanumeric() {
-        return Err(Garbage);
+        return Err(InvalidMessage);
     }
     Ok(Some((bytes[0], len + 1)))
 }
@@ -118,13 +120,13 @@ pub(crate) fn cancel(process: i32, secret: i32) -> Bytes {
 
 /// An error that the router itself reports to a client.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Told {
+pub(crate) struct RouterError {
     pub(crate) code: &'static str,
     pub(crate) message: String,
     pub(crate) hint: &'static str,
 }
 
-impl Told {
+impl RouterError {
     /// Builds the ErrorResponse. The severity FATAL ends the session, and ERROR only the statement.
     pub(crate) fn response(&self, severity: &str) -> Bytes {
         let fields =
@@ -168,15 +170,15 @@ mod tests {
     fn a_first_packet_is_told_apart_once_it_is_there() {
         let packet = startup();
         for len in 0..packet.len() {
-            assert_eq!(first(&mut BytesMut::from(&packet[..len])), Ok(None), "{len}");
+            assert_eq!(take_initial_packet(&mut BytesMut::from(&packet[..len])), Ok(None), "{len}");
         }
         let mut buffer = BytesMut::from(&packet[..]);
         buffer.put_slice(b"rest");
-        assert_eq!(first(&mut buffer), Ok(Some(First::Session(packet))));
+        assert_eq!(take_initial_packet(&mut buffer), Ok(Some(InitialPacket::Session(packet))));
         assert_eq!(&buffer[..], b"rest");
-        let asked = first(&mut BytesMut::from(&cancel(7, -9)[..]));
-        assert_eq!(asked, Ok(Some(First::Cancel { process: 7, secret: -9 })));
-        assert_eq!(first(&mut BytesMut::from(&b"GET / HTTP/1.1\r\n"[..])), Err(Garbage));
+        let asked = take_initial_packet(&mut BytesMut::from(&cancel(7, -9)[..]));
+        assert_eq!(asked, Ok(Some(InitialPacket::Cancel { process: 7, secret: -9 })));
+        assert_eq!(take_initial_packet(&mut BytesMut::from(&b"GET / HTTP/1.1\r\n"[..])), Err(InvalidMessage));
     }
 
     #[test]
@@ -190,7 +192,7 @@ mod tests {
 
     #[test]
     fn fields_of_an_error_are_found() {
-        let error = Told { code: "40001", message: "m".into(), hint: "h" }.response("ERROR");
+        let error = RouterError { code: "40001", message: "m".into(), hint: "h" }.response("ERROR");
         assert_eq!(head(&error), Ok(Some((b'E', error.len()))));
         let body = &error[HEADER..];
         assert_eq!((field(body, b'C'), field(body, b'H'), field(body, b'R')), ("40001", "h", ""));
@@ -199,7 +201,7 @@ mod tests {
     proptest! {
         #[test]
         fn no_bytes_panic(bytes in proptest::collection::vec(any::<u8>(), 0..64)) {
-            let _ = first(&mut BytesMut::from(&bytes[..]));
+            let _ = take_initial_packet(&mut BytesMut::from(&bytes[..]));
             let _ = head(&bytes);
             field(&bytes, b'C');
             with_setting(&Bytes::from(bytes), "a", "b");

@@ -17,9 +17,9 @@ use tokio::time::{sleep, timeout};
 
 use crate::conn::Conn;
 use crate::engines::{Engine, Engines, State};
-use crate::keys::Keys;
+use crate::keys::CancelKeys;
 use crate::login::Recipient;
-use crate::packet::{self, First, Told};
+use crate::packet::{self, InitialPacket, RouterError};
 use crate::session::Session;
 use crate::{metrics, tunnel};
 
@@ -64,16 +64,16 @@ impl RouterConfig {
 
 /// The router port that a client connected to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Side {
+pub(crate) enum RouterPort {
     Writer,
     Reader,
 }
 
-impl Side {
+impl RouterPort {
     pub(crate) fn name(self) -> &'static str {
         match self {
-            Side::Writer => "writer",
-            Side::Reader => "reader",
+            RouterPort::Writer => "writer",
+            RouterPort::Reader => "reader",
         }
     }
 
@@ -85,8 +85,8 @@ impl Side {
         tried: &[String],
     ) -> Option<Arc<Engine>> {
         match self {
-            Side::Writer => engines.writer.clone(),
-            Side::Reader => engines.reader(config.lag_max, tried),
+            RouterPort::Writer => engines.writer.clone(),
+            RouterPort::Reader => engines.reader(config.lag_max, tried),
         }
     }
 }
@@ -95,7 +95,7 @@ impl Side {
 pub(crate) struct Router {
     pub(crate) config: RouterConfig,
     pub(crate) engines: Arc<Engines>,
-    pub(crate) keys: Arc<Keys>,
+    pub(crate) keys: Arc<CancelKeys>,
     /// The key pair to which engines encrypt the SCRAM client keys used to move sessions.
     pub(crate) recipient: Recipient,
     /// The LSN of the newest commit acknowledged to any client of this router.
@@ -119,7 +119,7 @@ impl Router {
     }
 
     fn health(&self) -> Health {
-        let now = self.engines.now();
+        let now = self.engines.current_state();
         let engine = |engine: &Engine| serde_json::json!({ "instance": engine.instance, "address": engine.address, "sessions": engine.sessions() });
         let replica = |replica: &crate::engines::Replica| {
             let mut shown = engine(&replica.engine);
@@ -136,7 +136,7 @@ impl Router {
         Health { ok: now.writer.is_some(), detail }
     }
 
-    async fn accept(self: Arc<Router>, listener: TcpListener, side: Side, room: Arc<Semaphore>) {
+    async fn accept(self: Arc<Router>, listener: TcpListener, side: RouterPort, room: Arc<Semaphore>) {
         let mut acceptor = Acceptor::new(listener);
         loop {
             match acceptor.accept().await {
@@ -156,7 +156,7 @@ impl Router {
         }
     }
 
-    async fn serve(self: Arc<Router>, stream: TcpStream, side: Side, _place: OwnedSemaphorePermit) {
+    async fn serve(self: Arc<Router>, stream: TcpStream, side: RouterPort, _place: OwnedSemaphorePermit) {
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!("cannot switch Nagle's algorithm off: {error}");
         }
@@ -165,18 +165,20 @@ impl Router {
         for _ in 0..3 {
             let Ok(Ok(first)) = timeout(STARTUP, first(&mut client)).await else { return };
             match first {
-                First::Session(startup) => return Session::serve(self, side, client, &startup).await,
-                First::Cancel { process, secret } => return self.cancel(process, secret).await,
-                First::Encryption(packet) => match tunnel::ask(&self, side, client, packet).await {
-                    Some(refused) => client = refused,
-                    None => return,
-                },
+                InitialPacket::Session(startup) => return Session::serve(self, side, client, &startup).await,
+                InitialPacket::Cancel { process, secret } => return self.cancel(process, secret).await,
+                InitialPacket::Encryption(packet) => {
+                    match tunnel::relay_encrypted(&self, side, client, packet).await {
+                        Some(refused) => client = refused,
+                        None => return,
+                    }
+                }
             }
         }
     }
 
     /// Returns the PROXY protocol header for `client`, or nothing if that protocol is disabled.
-    pub(crate) fn introduce(&self, client: &Conn, encrypted: bool) -> Vec<u8> {
+    pub(crate) fn proxy_header(&self, client: &Conn, encrypted: bool) -> Vec<u8> {
         match (client.stream.peer_addr(), client.stream.local_addr()) {
             (Ok(client), Ok(here)) if self.config.proxy_protocol => {
                 Proxied { client, encrypted }.header(here)
@@ -191,17 +193,18 @@ impl Router {
         if let Some(target) = self.keys.find(process, secret) {
             return target.cancel().await;
         }
-        let now = self.engines.now();
+        let now = self.engines.current_state();
         for engine in now.writer.iter().chain(now.replicas.iter().map(|replica| &replica.engine)) {
-            let target = crate::keys::Target { address: engine.address.clone(), key: (process, secret) };
+            let target =
+                crate::keys::CancelTarget { address: engine.address.clone(), key: (process, secret) };
             target.cancel().await;
         }
     }
 }
 
-async fn first(client: &mut Conn) -> std::io::Result<First> {
+async fn first(client: &mut Conn) -> std::io::Result<InitialPacket> {
     loop {
-        match packet::first(&mut client.input) {
+        match packet::take_initial_packet(&mut client.input) {
             Ok(Some(first)) => return Ok(first),
             Ok(None) => client.read().await?,
             Err(garbage) => return Err(std::io::Error::other(garbage)),
@@ -212,7 +215,7 @@ async fn first(client: &mut Conn) -> std::io::Result<First> {
 /// Sends a client the reason for its rejection. No other client is accepted on this port meanwhile.
 async fn refuse(stream: TcpStream, why: &str) {
     let mut client = Conn::new(stream);
-    let error = Told { code: "53300", message: why.to_owned(), hint: "" };
+    let error = RouterError { code: "53300", message: why.to_owned(), hint: "" };
     let told = async {
         // Read first, because closing a socket with unread input makes the kernel discard the error message.
         let _ = client.read().await;
@@ -255,8 +258,8 @@ async fn run_until(config: RouterConfig, stop: BoxFuture<'static, ()>) -> std::i
     let room = Arc::new(Semaphore::new(places));
     let following = tokio::spawn(async move { engines.follow().await });
     tokio::select! {
-        () = Arc::clone(&router).accept(writers, Side::Writer, Arc::clone(&room)) => {}
-        () = Arc::clone(&router).accept(readers, Side::Reader, Arc::clone(&room)) => {}
+        () = Arc::clone(&router).accept(writers, RouterPort::Writer, Arc::clone(&room)) => {}
+        () = Arc::clone(&router).accept(readers, RouterPort::Reader, Arc::clone(&room)) => {}
         () = stop => {}
     }
     router.stop.send_replace(true);

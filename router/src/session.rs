@@ -10,16 +10,16 @@ use std::time::Duration;
 use bytes::{Buf, Bytes};
 use tokio::time::{Instant, sleep_until, timeout};
 
-use crate::backend::{Backend, Begun, Who, engine_ends, is_fatal};
+use crate::backend::{Authenticator, Backend, StartupOutcome, is_engine_shutdown, is_fatal};
 use crate::conn::Conn;
-use crate::cycles::{Cycles, Loss, Way, unknown};
+use crate::cycles::{Cycles, Disposition, EngineLoss, commit_outcome_unknown};
 use crate::engines::{Advice, Engine, State};
 use crate::keys::Key;
 use crate::login::{self, Login};
-use crate::makeup::{self, Makeup, Status};
+use crate::makeup::{self, ParameterKind, SessionState};
 use crate::metrics;
-use crate::packet::{self, Garbage, HEADER, Told};
-use crate::run::{Router, Side};
+use crate::packet::{self, HEADER, InvalidMessage, RouterError};
+use crate::run::{Router, RouterPort};
 
 /// Client messages longer than this are forwarded in parts and cannot be resent to another engine.
 const CLIENT_PART: usize = 1 << 20;
@@ -33,38 +33,38 @@ const AGAIN: Duration = Duration::from_millis(5);
 const MOVE: Duration = Duration::from_secs(1);
 
 /// The reason why a session ends.
-pub(crate) enum End {
+pub(crate) enum SessionEnd {
     /// One side closed its connection or violated the protocol.
-    Gone,
+    Disconnected,
     /// The session ends with this ErrorResponse to the client.
-    Told(Bytes),
+    WithError(Bytes),
 }
 
-impl From<io::Error> for End {
-    fn from(_: io::Error) -> End {
-        End::Gone
+impl From<io::Error> for SessionEnd {
+    fn from(_: io::Error) -> SessionEnd {
+        SessionEnd::Disconnected
     }
 }
 
-impl From<Garbage> for End {
-    fn from(garbage: Garbage) -> End {
+impl From<InvalidMessage> for SessionEnd {
+    fn from(garbage: InvalidMessage) -> SessionEnd {
         fatal("08P01", garbage.to_string(), "")
     }
 }
 
-fn fatal(code: &'static str, message: String, hint: &'static str) -> End {
-    End::Told(Told { code, message, hint }.response("FATAL"))
+fn fatal(code: &'static str, message: String, hint: &'static str) -> SessionEnd {
+    SessionEnd::WithError(RouterError { code, message, hint }.response("FATAL"))
 }
 
 /// A client's session and its current engine connection.
 pub(crate) struct Session {
     router: Arc<Router>,
-    side: Side,
+    side: RouterPort,
     client: Conn,
     /// The bytes that open the session on each engine: the optional PROXY header, then the startup packet.
     startup: Bytes,
     backend: Option<Box<Backend>>,
-    makeup: Makeup,
+    makeup: SessionState,
     cycles: Cycles,
     key: Key,
     /// The bytes still to come of a long client message, and whether to forward them.
@@ -88,7 +88,7 @@ enum Event {
 }
 
 /// Resolves when the engine's socket is readable, or writable while output is pending.
-async fn moves(backend: Option<&Backend>, reads: bool) -> io::Result<()> {
+async fn engine_ready(backend: Option<&Backend>, reads: bool) -> io::Result<()> {
     let Some(Backend { conn, .. }) = backend else { return std::future::pending().await };
     ready(conn, reads).await
 }
@@ -96,7 +96,7 @@ async fn moves(backend: Option<&Backend>, reads: bool) -> io::Result<()> {
 async fn ready(conn: &Conn, reads: bool) -> io::Result<()> {
     tokio::select! {
         ready = conn.stream.readable(), if reads => ready,
-        ready = conn.stream.writable(), if conn.is_behind() => ready,
+        ready = conn.stream.writable(), if conn.has_pending_output() => ready,
         else => std::future::pending().await,
     }
 }
@@ -110,18 +110,22 @@ async fn until(time: Option<Instant>) {
 
 impl Session {
     /// Serves a client that has sent `startup`, until the session ends.
-    pub(crate) async fn serve(router: Arc<Router>, side: Side, client: Conn, startup: &Bytes) {
-        let mut first = router.introduce(&client, false);
-        let startup = packet::with_setting(startup, makeup::ASKS, "on");
-        first.extend_from_slice(&packet::with_setting(&startup, login::ASKS, &router.recipient.public));
+    pub(crate) async fn serve(router: Arc<Router>, side: RouterPort, client: Conn, startup: &Bytes) {
+        let mut first = router.proxy_header(&client, false);
+        let startup = packet::with_setting(startup, makeup::ROUTER_SETTING, "on");
+        first.extend_from_slice(&packet::with_setting(
+            &startup,
+            login::ROUTER_KEY_PARAMETER,
+            &router.recipient.public,
+        ));
         let mut session = Session {
             side,
             client,
             startup: first.into(),
             backend: None,
-            makeup: Makeup::default(),
+            makeup: SessionState::default(),
             cycles: Cycles::default(),
-            key: router.keys.give(),
+            key: router.keys.allocate(),
             client_rest: (0, true),
             engine_rest: 0,
             awaited: 0,
@@ -130,7 +134,7 @@ impl Session {
             router,
         };
         let _counted = metrics::session(side);
-        if let Err(End::Told(error)) = session.run().await {
+        if let Err(SessionEnd::WithError(error)) = session.run().await {
             session.client.send(error);
             let _ = timeout(Duration::from_secs(5), session.client.flush()).await;
         }
@@ -140,17 +144,17 @@ impl Session {
         }
     }
 
-    async fn run(&mut self) -> Result<(), End> {
+    async fn run(&mut self) -> Result<(), SessionEnd> {
         self.begin().await?;
         let (mut engines, mut stop) = (self.router.engines.watch(), self.router.stopping());
         loop {
             if self.backend.is_none() && self.cycles.unanswered().next().is_some() {
                 self.attach().await?;
             }
-            if self.is_moving && self.cycles.at_rest() {
+            if self.is_moving && self.cycles.is_idle() {
                 self.change_engine().await;
             }
-            if *stop.borrow_and_update() && self.cycles.is_quiet() {
+            if *stop.borrow_and_update() && self.cycles.has_nothing_in_flight() {
                 return Err(fatal("57P01", "terminating connection because the router stops".to_owned(), ""));
             }
             self.client.try_flush()?;
@@ -158,14 +162,15 @@ impl Session {
                 && backend.conn.try_flush().is_err()
             {
                 // Read first, because the engine may have sent a shutdown error.
-                self.hear_engine()?;
-                self.lose(Loss::Broken)?;
+                self.process_engine_input()?;
+                self.lose(EngineLoss::Broken)?;
                 continue;
             }
-            let engine_is_behind = self.backend.as_ref().is_some_and(|backend| backend.conn.is_behind());
+            let engine_is_behind =
+                self.backend.as_ref().is_some_and(|backend| backend.conn.has_pending_output());
             let event = tokio::select! {
                 biased;
-                ready = moves(self.backend.as_deref(), !self.client.is_behind()) => {
+                ready = engine_ready(self.backend.as_deref(), !self.client.has_pending_output()) => {
                     // A socket error is reported again by the following read.
                     let _ = ready;
                     Event::Engine
@@ -179,46 +184,49 @@ impl Session {
                 () = until(self.last_words) => Event::Over,
             };
             match event {
-                Event::Engine if !self.client.is_behind() => self.hear_engine()?,
+                Event::Engine if !self.client.has_pending_output() => self.process_engine_input()?,
                 Event::Client if !engine_is_behind => {
                     if self.client.try_read()? == Some(0) {
-                        return Err(End::Gone);
+                        return Err(SessionEnd::Disconnected);
                     }
-                    self.hear_client().await?;
+                    self.process_client_input().await?;
                 }
                 Event::Engine | Event::Client => {}
                 Event::Engines => {
                     let now = engines.borrow_and_update().clone();
-                    self.look(&now)?;
+                    self.on_engines_changed(&now)?;
                 }
-                Event::Over => self.lose(Loss::Broken)?,
+                Event::Over => self.lose(EngineLoss::Broken)?,
             }
         }
     }
 
     /// Reacts to a change of engines: a new writer, or a replica that joined or is shutting down.
-    fn look(&mut self, engines: &State) -> Result<(), End> {
+    fn on_engines_changed(&mut self, engines: &State) -> Result<(), SessionEnd> {
         let Some(backend) = &self.backend else { return Ok(()) };
         match engines.advice(&backend.engine) {
             Advice::Leave => {}
             // A session that cannot be moved stays until its engine is gone.
-            _ if self.makeup.kept().is_some() => return Ok(()),
+            _ if self.makeup.unmovable_state().is_some() => return Ok(()),
             Advice::Move => {
                 self.is_moving = true;
                 return Ok(());
             }
             Advice::Stay => {
                 // A reader is on the writer only because no replica was available.
-                let is_guest = self.side == Side::Reader && backend.engine.epoch.is_some();
+                let is_guest = self.side == RouterPort::Reader && backend.engine.epoch.is_some();
                 self.is_moving = match is_guest {
                     true => engines.has_replica(self.router.config.lag_max),
-                    false => self.is_moving || (self.side == Side::Reader && backend.engine.gives_away()),
+                    false => {
+                        self.is_moving
+                            || (self.side == RouterPort::Reader && backend.engine.claim_rebalance_move())
+                    }
                 };
                 return Ok(());
             }
         }
-        if self.cycles.is_quiet() {
-            return self.lose(Loss::Ended);
+        if self.cycles.has_nothing_in_flight() {
+            return self.lose(EngineLoss::Ended);
         }
         self.last_words.get_or_insert_with(|| Instant::now() + LAST_WORDS);
         Ok(())
@@ -228,11 +236,11 @@ impl Session {
     /// where it is.
     async fn change_engine(&mut self) {
         self.is_moving = false;
-        if self.makeup.kept().is_some() || self.engine_rest > 0 {
+        if self.makeup.unmovable_state().is_some() || self.engine_rest > 0 {
             return;
         }
         let Some(mut former) = self.backend.take() else { return };
-        if let Ok(Ok(())) = timeout(MOVE, self.settle(Instant::now())).await {
+        if let Ok(Ok(())) = timeout(MOVE, self.reconnect_and_restore(Instant::now())).await {
             former.conn.send(packet::message(b'X', |_| {}));
             // Best effort: the engine also notices that the connection closes.
             let _ = former.conn.try_flush();
@@ -242,12 +250,12 @@ impl Session {
             instance = former.engine.instance,
             "no other engine accepted the session; it stays on its current engine"
         );
-        self.key.leads_to(Some(former.target.clone()));
+        self.key.set_target(Some(former.target.clone()));
         self.backend = Some(former);
     }
 
     /// Processes the client's buffered messages.
-    async fn hear_client(&mut self) -> Result<(), End> {
+    async fn process_client_input(&mut self) -> Result<(), SessionEnd> {
         loop {
             if self.client_rest.0 > 0 {
                 let part = self.client.input.len().min(self.client_rest.0);
@@ -269,15 +277,17 @@ impl Session {
             let message = self.client.input.split_to(len.min(there)).freeze();
             let is_whole = message.len() == len;
             self.await_own_commits(tag);
-            let way = self.cycles.client_says(&message, is_whole, &self.makeup);
-            self.client_rest = (len - message.len(), way == Way::On);
+            let way = self.cycles.on_client_message(&message, is_whole, &self.makeup);
+            self.client_rest = (len - message.len(), way == Disposition::Forward);
             match way {
-                Way::Answer(messages) => messages.into_iter().for_each(|message| self.client.send(message)),
-                Way::On => {
-                    self.makeup.client_says(tag, &message);
+                Disposition::Answer(messages) => {
+                    messages.into_iter().for_each(|message| self.client.send(message))
+                }
+                Disposition::Forward => {
+                    self.makeup.on_client_message(tag, &message);
                     match &mut self.backend {
                         Some(backend) => backend.conn.send(message),
-                        None if tag == b'X' => return Err(End::Gone),
+                        None if tag == b'X' => return Err(SessionEnd::Disconnected),
                         None => {
                             // `attach` does not resend a message that was too long to retain, so send it here.
                             let is_kept = self.cycles.unanswered().next().is_some();
@@ -300,13 +310,13 @@ impl Session {
 
     /// Before the client's next request, makes the replica wait for the newest acknowledged commit if the session requires that.
     fn await_own_commits(&mut self, tag: u8) {
-        if !self.cycles.at_rest() || !matches!(tag, b'Q' | b'P' | b'B' | b'D' | b'E') {
+        if !self.cycles.is_idle() || !matches!(tag, b'Q' | b'P' | b'B' | b'D' | b'E') {
             return;
         }
         let Some(backend) = &self.backend else { return };
         if let Some(lsn) = self.own_commits(&backend.engine).filter(|lsn| *lsn > self.awaited) {
             self.awaited = lsn;
-            self.cycles.ask_ourselves();
+            self.cycles.push_internal_request();
             if let Some(backend) = &mut self.backend {
                 backend.conn.send(makeup::await_commit(lsn));
             }
@@ -314,7 +324,7 @@ impl Session {
     }
 
     /// Reads from the engine and processes its messages.
-    fn hear_engine(&mut self) -> Result<(), End> {
+    fn process_engine_input(&mut self) -> Result<(), SessionEnd> {
         let Some(backend) = &mut self.backend else { return Ok(()) };
         let conn = &mut backend.conn;
         let is_over = match conn.try_read() {
@@ -323,7 +333,7 @@ impl Session {
         };
         // The number of bytes at the start of the buffer to forward to the client unchanged.
         let mut passed = 0;
-        let mut loss = is_over.then_some(Loss::Broken);
+        let mut loss = is_over.then_some(EngineLoss::Broken);
         loop {
             let rest = &conn.input[passed..];
             if self.engine_rest > 0 {
@@ -338,34 +348,34 @@ impl Session {
             if rest.len() < len {
                 // Stream a long message in parts, unless it is ParameterStatus or ErrorResponse, which must be inspected whole.
                 if rest.len() >= ENGINE_PART && !matches!(tag, b'S' | b'E') {
-                    self.cycles.engine_says(tag, &[]);
+                    self.cycles.on_engine_message(tag, &[]);
                     (passed, self.engine_rest) = (passed + rest.len(), len - rest.len());
                 }
                 break;
             }
             let body = &rest[HEADER..len];
             let is_heard = match tag {
-                b'S' => match self.makeup.note(body) {
-                    Status::Clients => true,
-                    Status::Ours => false,
-                    Status::Commit(lsn) => {
+                b'S' => match self.makeup.record_parameter_status(body) {
+                    ParameterKind::ForClient => true,
+                    ParameterKind::ForRouter => false,
+                    ParameterKind::Commit(lsn) => {
                         self.router.saw_commit(lsn);
                         false
                     }
                 },
-                b'E' if is_fatal(body) && engine_ends(body) => {
-                    loss = Some(Loss::Ended);
+                b'E' if is_fatal(body) && is_engine_shutdown(body) => {
+                    loss = Some(EngineLoss::Ended);
                     break;
                 }
                 // Hide this error. The engine repeats it as FATAL when it ends the session, and the interrupted work had no
                 // effect.
-                b'E' if engine_ends(body) => false,
+                b'E' if is_engine_shutdown(body) => false,
                 b'E' if is_fatal(body) => {
                     let error = Bytes::copy_from_slice(&rest[..len]);
                     self.client.send(conn.input.split_to(passed).freeze());
-                    return Err(End::Told(error));
+                    return Err(SessionEnd::WithError(error));
                 }
-                _ => self.cycles.engine_says(tag, body),
+                _ => self.cycles.on_engine_message(tag, body),
             };
             if is_heard {
                 passed += len;
@@ -380,36 +390,40 @@ impl Session {
     }
 
     /// Handles the loss of the engine. Fails if the session cannot continue on another one.
-    fn lose(&mut self, loss: Loss) -> Result<(), End> {
+    fn lose(&mut self, loss: EngineLoss) -> Result<(), SessionEnd> {
         let Some(backend) = self.backend.take() else { return Ok(()) };
-        let loss = if loss == Loss::Broken && backend.engine.epoch.is_none() { Loss::OfReader } else { loss };
-        self.key.leads_to(None);
+        let loss = if loss == EngineLoss::Broken && backend.engine.epoch.is_none() {
+            EngineLoss::ReplicaBroken
+        } else {
+            loss
+        };
+        self.key.set_target(None);
         (self.last_words, self.client_rest.1, self.is_moving) = (None, false, false);
-        if loss == Loss::Broken {
-            self.router.engines.doubt(&backend.engine);
+        if loss == EngineLoss::Broken {
+            self.router.engines.report_unreachable(&backend.engine);
         }
         if self.engine_rest > 0 {
             // The client has received part of a message and would misread anything sent now as its remainder.
-            return Err(End::Gone);
+            return Err(SessionEnd::Disconnected);
         }
-        if let Some(kept) = self.makeup.kept() {
-            if loss == Loss::Broken && !self.cycles.is_quiet() {
-                return Err(End::Told(unknown().response("FATAL")));
+        if let Some(kept) = self.makeup.unmovable_state() {
+            if loss == EngineLoss::Broken && !self.cycles.has_nothing_in_flight() {
+                return Err(SessionEnd::WithError(commit_outcome_unknown().response("FATAL")));
             }
             let message = format!(
                 "terminating connection because its engine is gone, and {kept} cannot be moved to another one"
             );
             return Err(fatal("57P01", message, "Connect again. Commits that were acknowledged are safe."));
         }
-        let after = self.cycles.lose(loss, &self.makeup);
-        after.told.into_iter().for_each(|message| self.client.send(message));
-        after.ends.map_or(Ok(()), |why| Err(End::Told(why.response("FATAL"))))
+        let after = self.cycles.on_engine_lost(loss, &self.makeup);
+        after.client_messages.into_iter().for_each(|message| self.client.send(message));
+        after.fatal_error.map_or(Ok(()), |why| Err(SessionEnd::WithError(why.response("FATAL"))))
     }
 
     /// Connects to the session's first engine and forwards the startup messages to the client.
-    async fn begin(&mut self) -> Result<(), End> {
+    async fn begin(&mut self) -> Result<(), SessionEnd> {
         let (backend, makeup, greeting) = self.find_engine(Instant::now(), true).await?;
-        self.key.leads_to(Some(backend.target.clone()));
+        self.key.set_target(Some(backend.target.clone()));
         self.backend = Some(backend);
         self.makeup = makeup;
         greeting.into_iter().for_each(|message| self.client.send(message));
@@ -419,30 +433,30 @@ impl Session {
     }
 
     /// Moves the session to another engine and resends the requests that the previous one never started.
-    async fn attach(&mut self) -> Result<(), End> {
+    async fn attach(&mut self) -> Result<(), SessionEnd> {
         let began = Instant::now();
-        self.settle(began).await?;
+        self.reconnect_and_restore(began).await?;
         metrics::HELD.observe(began.elapsed().as_secs_f64());
         Ok(())
     }
 
-    async fn settle(&mut self, began: Instant) -> Result<(), End> {
+    async fn reconnect_and_restore(&mut self, began: Instant) -> Result<(), SessionEnd> {
         loop {
             let (mut backend, fresh, _) = self.find_engine(began, false).await?;
             let after = self.own_commits(&backend.engine);
             let block = (self.cycles.in_failed_block(), after);
-            let restored = match backend.become_like(&self.makeup, fresh, block).await {
+            let restored = match backend.restore_session(&self.makeup, fresh, block).await {
                 Ok(restored) => restored,
                 Err(error) => {
                     tracing::debug!(%error, "a session could not be moved yet");
-                    self.router.engines.doubt(&backend.engine);
+                    self.router.engines.report_unreachable(&backend.engine);
                     continue;
                 }
             };
             self.awaited = after.unwrap_or(0);
             self.makeup.replace(restored).into_iter().for_each(|news| self.client.send(news));
             self.cycles.unanswered().for_each(|message| backend.conn.send(message));
-            self.key.leads_to(Some(backend.target.clone()));
+            self.key.set_target(Some(backend.target.clone()));
             self.backend = Some(backend);
             metrics::MOVED.inc();
             return Ok(());
@@ -450,7 +464,7 @@ impl Session {
     }
 
     /// Returns the credentials for authenticating the session without its client, if available.
-    fn again(&self) -> Option<Login> {
+    fn relogin_credentials(&self) -> Option<Login> {
         let mut chance = [0; 18];
         getrandom::fill(&mut chance).ok()?;
         Some(Login::new(self.router.recipient.open(self.makeup.login()?)?, chance))
@@ -462,34 +476,36 @@ impl Session {
         &mut self,
         began: Instant,
         is_new: bool,
-    ) -> Result<(Box<Backend>, Makeup, Vec<Bytes>), End> {
+    ) -> Result<(Box<Backend>, SessionState, Vec<Bytes>), SessionEnd> {
         let hold = self.router.config.hold;
         let (mut engines, mut tried, mut why) = (self.router.engines.watch(), Vec::new(), String::new());
         while let Some(left) = hold.checked_sub(began.elapsed()) {
             let engine = self.side.engine(&engines.borrow_and_update(), &self.router.config, &tried);
             let Some(engine) = engine else {
-                let _waits = self.router.engines.wait_for_one();
+                let _waits = self.router.engines.register_waiter();
                 // The sender lives as long as the router.
                 let _ = timeout(left, engines.changed()).await;
                 continue;
             };
             let who = match is_new {
-                true => Who::Client(&mut self.client),
-                false => Who::Router(self.again()),
+                true => Authenticator::Client(&mut self.client),
+                false => Authenticator::Router(self.relogin_credentials()),
             };
-            let begun = Backend::begin(&engine, &self.startup, self.side == Side::Writer, who).await;
+            let begun = Backend::begin(&engine, &self.startup, self.side == RouterPort::Writer, who).await;
             why = match begun {
-                Ok(Begun::Here(backend, makeup, greeting)) => return Ok((backend, makeup, greeting)),
-                Ok(Begun::Refused(error)) => return Err(End::Told(error)),
-                Ok(Begun::ClientGone) => return Err(End::Gone),
-                Ok(Begun::NotNow(why)) => why,
+                Ok(StartupOutcome::Started(backend, makeup, greeting)) => {
+                    return Ok((backend, makeup, greeting));
+                }
+                Ok(StartupOutcome::Refused(error)) => return Err(SessionEnd::WithError(error)),
+                Ok(StartupOutcome::ClientGone) => return Err(SessionEnd::Disconnected),
+                Ok(StartupOutcome::Unavailable(why)) => why,
                 Err(error) => error.to_string(),
             };
             why = format!(" {} at {}: {why}", engine.instance, engine.address);
             match engine.epoch {
                 None => tried.push(engine.instance.clone()),
                 Some(_) => {
-                    self.router.engines.doubt(&engine);
+                    self.router.engines.report_unreachable(&engine);
                     tried.clear();
                     tokio::time::sleep(AGAIN).await;
                 }
@@ -498,7 +514,7 @@ impl Session {
         metrics::GIVEN_UP.inc();
         let message = format!(
             "no engine that {} volume \"{}\" for {} s.{why}",
-            if self.side == Side::Writer { "writes" } else { "reads" },
+            if self.side == RouterPort::Writer { "writes" } else { "reads" },
             self.router.config.volume,
             hold.as_secs_f32()
         );

@@ -8,19 +8,24 @@ use tokio::time::{Duration, timeout};
 use crate::backend::connect;
 use crate::conn::Conn;
 use crate::engines::Advice;
-use crate::run::{Router, Side};
+use crate::run::{Router, RouterPort};
 
 /// Timeout for an engine to answer the encryption request.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// Forwards the client's encryption request. If encryption is declined, returns the client, which may continue unencrypted.
 /// Otherwise relays the connection until it ends.
-pub(crate) async fn ask(router: &Router, side: Side, client: Conn, packet: Bytes) -> Option<Conn> {
+pub(crate) async fn relay_encrypted(
+    router: &Router,
+    side: RouterPort,
+    client: Conn,
+    packet: Bytes,
+) -> Option<Conn> {
     if !client.input.is_empty() {
         // Reject data sent before the client could know whether the connection is encrypted.
         return None;
     }
-    let mut first = router.introduce(&client, false);
+    let mut first = router.proxy_header(&client, false);
     first.extend_from_slice(&packet);
     let mut engines = router.engines.watch();
     let found = timeout(router.config.hold, async {
@@ -33,7 +38,7 @@ pub(crate) async fn ask(router: &Router, side: Side, client: Conn, packet: Bytes
             {
                 return (engine, stream, answer);
             }
-            let _waits = router.engines.wait_for_one();
+            let _waits = router.engines.register_waiter();
             // Retry even if the engines have not changed, because the failure may have been transient.
             let _ = timeout(Duration::from_millis(20), engines.changed()).await;
         }
@@ -47,7 +52,7 @@ pub(crate) async fn ask(router: &Router, side: Side, client: Conn, packet: Bytes
         return said(client, b'N').await;
     }
     let mut client = said(client, answer).await?.stream;
-    let _place = engine.take_place();
+    let _place = engine.register_session();
     let superseded = async {
         while engines.changed().await.is_ok() {
             if engines.borrow().advice(&engine) == Advice::Leave {

@@ -97,7 +97,7 @@ impl Admission {
     }
 
     /// Whether an append to this segment would be admitted immediately. Checked before fetching log from a peer.
-    pub(crate) fn takes_log(&self, segment: SegmentId) -> bool {
+    pub(crate) fn can_admit_append(&self, segment: SegmentId) -> bool {
         let segments = self.segments.borrow();
         let tail = segments.segments().get(&segment).is_some_and(|slot| !slot.segment.kind().is_full());
         tail || self.queue.backpressure.borrow().admits(segments.pending_records(), 1)
@@ -127,13 +127,13 @@ impl Admission {
 
     /// Admits as many delayed appends as the record index has room for.
     pub(crate) fn admit_held(&self) {
-        let mut held = HeldLong::default();
+        let mut held = SlowAppends::default();
         loop {
             let pending = self.segments.borrow().pending_records();
             let Some(next) = self.queue.backpressure.borrow_mut().next_admissible(pending) else { break };
             self.admit_again(next, &mut held);
         }
-        held.tell();
+        held.log_warning();
         self.queue.publish_held_bytes();
     }
 
@@ -148,14 +148,14 @@ impl Admission {
             };
             self.queue.backpressure.borrow_mut().take_required(is_required)
         };
-        let mut held = HeldLong::default();
+        let mut held = SlowAppends::default();
         required.into_iter().for_each(|append| self.admit_again(append, &mut held));
-        held.tell();
+        held.log_warning();
         self.queue.publish_held_bytes();
     }
 
     /// Admits a delayed append. The core validates it again, because a new writer may have opened the volume meanwhile.
-    fn admit_again(&self, held: HeldAppend, long: &mut HeldLong) {
+    fn admit_again(&self, held: HeldAppend, long: &mut SlowAppends) {
         let waited = self.context.host.now() - held.since;
         METRICS.append_wait_seconds.observe(waited.as_secs_f64());
         long.note(&held.header, waited);
@@ -184,12 +184,12 @@ impl Admission {
 
 /// Collects appends that were delayed for a long time, so that one warning can report them all.
 #[derive(Default)]
-struct HeldLong {
+struct SlowAppends {
     batches: Vec<BatchName>,
     longest: Duration,
 }
 
-impl HeldLong {
+impl SlowAppends {
     fn note(&mut self, header: &BatchHeader, waited: Duration) {
         if waited >= LONG {
             self.batches.push(header.into());
@@ -197,7 +197,7 @@ impl HeldLong {
         }
     }
 
-    fn tell(self) {
+    fn log_warning(self) {
         if !self.batches.is_empty() {
             let ms = self.longest.as_millis() as u64;
             let batches = display(BatchName::list(self.batches));

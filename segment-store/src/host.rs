@@ -71,7 +71,10 @@ impl Host for TokioHost {
 }
 
 /// Runs `work` on another thread, where that is possible, and returns its result. If it panics, so does this.
-pub async fn aside<T: Send + 'static>(host: &dyn Host, work: impl FnOnce() -> T + Send + 'static) -> T {
+pub async fn run_on_worker<T: Send + 'static>(
+    host: &dyn Host,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> T {
     let (sender, done) = oneshot::channel();
     host.work(Box::new(move || {
         let result = work();

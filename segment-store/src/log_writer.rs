@@ -120,7 +120,7 @@ impl LogWriter {
         result.map_err(|source| NodeError::Disk { what: place(), source })?;
         let now = host.now();
         METRICS.write_seconds.observe((now - started).as_secs_f64());
-        tell(&group, now - since, now - started);
+        log_group_latency(&group, now - since, now - started);
         METRICS.groups.inc();
         METRICS.written_bytes.inc_by(len as u64);
         METRICS.group_bytes.observe(len as f64);
@@ -211,7 +211,7 @@ impl LogWriter {
 }
 
 /// Logs a durable group, as a warning if it was slow. The batches are named as in the engine's log, for correlation.
-fn tell(group: &Group, time: Duration, write: Duration) {
+fn log_group_latency(group: &Group, time: Duration, write: Duration) {
     let headers =
         || group.members.iter().filter_map(|(queued, _)| queued.entry.as_ref().and_then(Entry::batch_header));
     let batches = || display(BatchName::list(headers().map(BatchName::from)));
@@ -232,7 +232,7 @@ mod tests {
     use super::*;
     use crate::disk::memory::{Image, MemoryDisk};
     use crate::server::ReplySink;
-    use crate::testing::{NOBODY, SEGMENT, Writer, append, block_on, create, open, submit};
+    use crate::testing::{DUMMY_TICKET, SEGMENT, Writer, append, block_on, create, open, submit};
 
     /// Records how many groups had been submitted to the disk when each reply arrived.
     struct Answers {
@@ -241,7 +241,7 @@ mod tests {
     }
 
     fn groups(disk: &MemoryDisk) -> usize {
-        disk.asked().iter().filter(|name| **name == "append").count()
+        disk.operation_names().iter().filter(|name| **name == "append").count()
     }
 
     impl ReplySink for Answers {
@@ -259,15 +259,15 @@ mod tests {
             let (node, disk) = open(Image::new()).await.expect("new");
             submit(&node, vec![create(1)]).await.expect("created");
             let answers = Rc::new(Answers { disk: disk.clone(), groups: RefCell::default() });
-            node.connect(NOBODY.connection, answers.clone());
+            node.connect(DUMMY_TICKET.connection, answers.clone());
             let scl = || node.segments.borrow().segments()[&SEGMENT].segment.scl();
             let (mut writer, before) = (Writer::new(1), groups(&disk));
-            node.on_request(NOBODY, append(1, writer.batch(&[(1, 1)])));
+            node.on_request(DUMMY_TICKET, append(1, writer.batch(&[(1, 1)])));
             let start = node.log_position();
             let first = node.log_writer.write_next_group(None).await.expect("written");
             assert_eq!((scl(), node.log_position()), (Lsn::ZERO, start), "log and store are in step");
             let last = writer.last;
-            node.on_request(NOBODY, append(1, writer.batch(&[(2, 2)])));
+            node.on_request(DUMMY_TICKET, append(1, writer.batch(&[(2, 2)])));
             let second = node.log_writer.write_next_group(first).await.expect("written");
             assert_eq!(scl(), last);
             assert!(node.log_position() > start);

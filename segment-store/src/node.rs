@@ -188,7 +188,7 @@ impl Node {
     /// replies are sent by the next [`Node::send`], because one socket read may deliver many requests.
     pub fn on_request(&self, ticket: Ticket, request: Request) {
         if let Request::Archive { segment } = request {
-            self.log.hold.ask(segment);
+            self.log.hold.request_archiving(segment);
         }
         self.admission.on_request(ticket, request);
     }

@@ -28,7 +28,7 @@ impl Outage {
     }
 
     /// Returns how long the ongoing outage has lasted.
-    pub(crate) fn lasts(&self, now: Duration) -> Option<Duration> {
+    pub(crate) fn duration(&self, now: Duration) -> Option<Duration> {
         self.0.get().map(|since| now.saturating_sub(since))
     }
 }
@@ -40,11 +40,11 @@ mod tests {
     #[test]
     fn it_lasts_from_the_first_failure_to_the_next_success() {
         let (outage, at) = (Outage::default(), Duration::from_secs);
-        assert!(!outage.end() && outage.lasts(at(5)).is_none());
+        assert!(!outage.end() && outage.duration(at(5)).is_none());
         assert!(outage.begin(at(10)) && !outage.begin(at(20)));
-        assert_eq!(outage.lasts(at(25)), Some(at(15)));
+        assert_eq!(outage.duration(at(25)), Some(at(15)));
         assert!(outage.end() && !outage.is_on());
         assert!(outage.begin(at(30)));
-        assert_eq!(outage.lasts(at(31)), Some(at(1)));
+        assert_eq!(outage.duration(at(31)), Some(at(1)));
     }
 }

@@ -27,7 +27,7 @@ pub(crate) fn starting() -> SharedHealth {
 
 /// The conditions that keep a node from accepting appends, and their durations.
 #[derive(Debug, Default, Clone, Copy)]
-struct Intake {
+struct AppendStatus {
     /// How long the disk has had no space for another log file.
     no_log_file_for: Option<Duration>,
     /// Whether an append did not fit in the existing log files.
@@ -38,11 +38,11 @@ struct Intake {
     held_for: Option<Duration>,
 }
 
-impl Intake {
-    fn of(node: &Node) -> Intake {
+impl AppendStatus {
+    fn of(node: &Node) -> AppendStatus {
         let now = node.context.host.now();
-        Intake {
-            no_log_file_for: node.preallocator.no_space.lasts(now),
+        AppendStatus {
+            no_log_file_for: node.preallocator.no_space.duration(now),
             is_log_full: node.log.hot.borrow().needs_file(),
             no_images_for: node.pages.device_full_for(),
             held_for: node.admission.queue.backpressure.borrow().oldest_since().map(|since| now - since),
@@ -81,7 +81,7 @@ impl Intake {
 pub(crate) async fn keep_fresh(node: Rc<Node>, health: SharedHealth, listen: SocketAddr) {
     let mut shown = Vec::new();
     loop {
-        let intake = Intake::of(&node);
+        let intake = AppendStatus::of(&node);
         let mut detail = describe(&node, &intake, listen);
         {
             let mut health = health.lock();
@@ -95,7 +95,7 @@ pub(crate) async fn keep_fresh(node: Rc<Node>, health: SharedHealth, listen: Soc
     }
 }
 
-fn describe(node: &Node, intake: &Intake, listen: SocketAddr) -> Value {
+fn describe(node: &Node, intake: &AppendStatus, listen: SocketAddr) -> Value {
     let (log_bytes, log_first_file, log_active_file) = {
         let log = node.log.hot.borrow();
         // The files from the first up to, but excluding, the active one are full and retained.
@@ -174,10 +174,10 @@ mod tests {
 
     use super::*;
     use crate::disk::memory::MemoryDisk;
-    use crate::testing::{Clock, NOBODY, Writer, append, block_on, create, open_with, options, submit};
+    use crate::testing::{Clock, DUMMY_TICKET, Writer, append, block_on, create, open_with, options, submit};
 
     fn report(node: &Node) -> (bool, Value) {
-        let intake = Intake::of(node);
+        let intake = AppendStatus::of(node);
         let detail = describe(node, &intake, "127.0.0.1:1".parse().expect("address"));
         (intake.problem().is_none(), detail)
     }
@@ -197,7 +197,7 @@ mod tests {
                     if report(&node).1["takes_log"] == false {
                         break;
                     }
-                    node.on_request(NOBODY, append(1, writer.batch(&[(n % 9, (n % 200) as u8)])));
+                    node.on_request(DUMMY_TICKET, append(1, writer.batch(&[(n % 9, (n % 200) as u8)])));
                     tokio::task::yield_now().await;
                 }
                 clock.pass(Duration::from_secs(90));

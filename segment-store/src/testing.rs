@@ -22,11 +22,11 @@ use crate::disk::{Disk, EncryptedDisk, Flush, LocalFuture};
 use crate::host::{Host, Job, TokioHost};
 use crate::log::LogIdentity;
 use crate::node::{Node, NodeOptions};
-use crate::pages::read_many::Built;
+use crate::pages::read_many::PageOutcome;
 
 pub(crate) const SEGMENT: SegmentId = SegmentId { volume: VolumeId(7), pg: PgId(2) };
 pub(crate) const IDENTITY: LogIdentity = LogIdentity { cluster: ClusterId(0xc1), node: NodeId(5) };
-pub(crate) const NOBODY: Ticket = Ticket { connection: 0, request: 0 };
+pub(crate) const DUMMY_TICKET: Ticket = Ticket { connection: 0, request: 0 };
 
 pub(crate) fn epochs(volume: u64) -> Epochs {
     Epochs { volume: VolumeEpoch(volume), membership: MembershipEpoch(1) }
@@ -134,7 +134,7 @@ pub(crate) fn create(epoch: u64) -> Request {
 pub(crate) async fn submit(node: &Rc<Node>, requests: Vec<Request>) -> Result<(), NodeError> {
     let mut actions = Vec::new();
     for request in requests {
-        node.segments.borrow_mut().on_request(NOBODY, request, &mut actions);
+        node.segments.borrow_mut().on_request(DUMMY_TICKET, request, &mut actions);
         actions.drain(..).for_each(|action| node.admission.perform(action));
     }
     let mut durable = None;
@@ -257,7 +257,7 @@ pub(crate) async fn read_several(node: &Rc<Node>, pages: &[u64], read_point: Lsn
         let at = read_point.min(slot.segment.scl());
         pages.iter().map(|page| slot.pages.plan(PageId(*page), at)).collect()
     };
-    let page = |(built, _): Built| match built.ok()? {
+    let page = |(built, _): PageOutcome| match built.ok()? {
         PageResult::Image(image) => Some(Page::copy_of(image.first_chunk().expect("a page"))),
         PageResult::Zero => Some(sealed(Page::zero())),
         PageResult::Failed => None,

@@ -59,11 +59,11 @@ fn main() -> ExitCode {
     std::panic::set_hook(Box::new(|_| {}));
     let options = Options { mutant, trace, jobs: jobs.max(1) };
     let clean = match (seed, scenario) {
-        (Some(seed), _) => report::one(report::Plan::Seed(seed), options),
-        (None, Some(scenario)) => report::one(report::Plan::Scenario(scenario), options),
+        (Some(seed), _) => report::run_plan(report::Plan::Seed(seed), options),
+        (None, Some(scenario)) => report::run_plan(report::Plan::Scenario(scenario), options),
         (None, None) if scenarios => report::scenarios(options),
         (None, None) if mutants => report::mutants(seeds, options),
-        (None, None) => report::many(seeds, options),
+        (None, None) => report::run_seeds(seeds, options),
     };
     if clean { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

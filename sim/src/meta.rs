@@ -30,7 +30,7 @@ const PORT: u16 = 1000;
 
 /// A request to the simulated metadata service.
 #[derive(Debug, Clone)]
-pub(crate) enum Question {
+pub(crate) enum MetaCall {
     /// Looks up a volume by name.
     Named(String),
     /// A request about the given volume.
@@ -257,23 +257,23 @@ impl Meta {
     }
 
     /// Returns a deposed leader's response. Except under a mutant it is `None`, because no quorum confirms the leader.
-    pub(crate) fn on_deposed(&mut self, question: &Question) -> Option<Result<MetaReply, MetaError>> {
+    pub(crate) fn on_deposed(&mut self, question: &MetaCall) -> Option<Result<MetaReply, MetaError>> {
         let believed = self.deposed.filter(|_| self.mutant == Some(Mutant::MetaWithoutQuorum))?;
-        let Question::Of(volume, MetaRequest::Renew { epoch, .. }) = question else { return None };
+        let MetaCall::Of(volume, MetaRequest::Renew { epoch, .. }) = question else { return None };
         let known = self.members[believed].state.volume(*volume).ok()?.epoch;
         (known == *epoch).then_some(Ok(MetaReply::Renewed(known)))
     }
 
     /// Handles a request. `alive` has the nodes that are considered alive.
-    pub(crate) fn on(
+    pub(crate) fn handle_request(
         &mut self,
         now: Time,
-        question: &Question,
+        question: &MetaCall,
         alive: BTreeSet<NodeId>,
     ) -> Result<MetaReply, MetaError> {
         let (id, request) = match question {
-            Question::Of(id, request) => (*id, request),
-            Question::Named(name) => {
+            MetaCall::Of(id, request) => (*id, request),
+            MetaCall::Named(name) => {
                 let id = self.state().volume_named(name);
                 let id = id.ok_or_else(|| MetaError::UnknownVolume { name: name.clone() })?;
                 return self.state().volume_info(id).map(MetaReply::Volume);

@@ -58,7 +58,7 @@ impl std::fmt::Display for Plan {
 }
 
 /// Prints a failure: its time, the violation, the last events, and the command that replays it.
-fn tell_failure(plan: Plan, mutant: Option<Mutant>, found: &Run) {
+fn print_failure(plan: Plan, mutant: Option<Mutant>, found: &Run) {
     let Some(failure) = &found.failure else { return };
     println!("{plan} FAILED at {} us, sextant-sim {}", failure.at, env!("CARGO_PKG_VERSION"));
     println!("  {}", failure.violation);
@@ -71,7 +71,7 @@ fn tell_failure(plan: Plan, mutant: Option<Mutant>, found: &Run) {
 }
 
 /// Runs one seed or scenario and returns whether it passed.
-pub(crate) fn one(plan: Plan, options: Options) -> bool {
+pub(crate) fn run_plan(plan: Plan, options: Options) -> bool {
     let found = plan.run(options.mutant, options.trace);
     let mut out = std::io::stdout().lock();
     for line in &found.trace {
@@ -96,7 +96,7 @@ pub(crate) fn scenarios(options: Options) -> bool {
         let found = plan.run(options.mutant, false);
         match &found.failure {
             None => println!("{:<22} clean: {}", scenario.name, scenario.shows),
-            Some(_) => tell_failure(plan, options.mutant, &found),
+            Some(_) => print_failure(plan, options.mutant, &found),
         }
         clean &= found.failure.is_none();
     }
@@ -129,7 +129,7 @@ fn run_seed(seed: u64, from: u64, mutant: Option<Mutant>) -> (Run, bool) {
 }
 
 /// Runs a range of seeds and returns whether all passed.
-pub(crate) fn many((from, to): (u64, u64), options: Options) -> bool {
+pub(crate) fn run_seeds((from, to): (u64, u64), options: Options) -> bool {
     let started = Instant::now();
     let next = AtomicU64::new(from);
     let failed = AtomicU64::new(0);
@@ -148,7 +148,7 @@ pub(crate) fn many((from, to): (u64, u64), options: Options) -> bool {
         progress.tell(to - from, stats);
         if found.failure.is_some() {
             failed.fetch_add(1, Relaxed);
-            tell_failure(Plan::Seed(seed), options.mutant, &found);
+            print_failure(Plan::Seed(seed), options.mutant, &found);
         }
         if !equal {
             unequal.store(true, Relaxed);

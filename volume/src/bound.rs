@@ -62,7 +62,7 @@ impl Notes {
 
 /// Delays commits while cross-region replication lags by more than a configured time.
 #[derive(Debug)]
-pub(crate) struct Bound {
+pub(crate) struct LagBound {
     /// The maximum lag, in milliseconds.
     bound: AtomicU64,
     notes: Mutex<Notes>,
@@ -70,13 +70,13 @@ pub(crate) struct Bound {
     moved: watch::Sender<u64>,
 }
 
-impl Default for Bound {
-    fn default() -> Bound {
-        Bound { bound: AtomicU64::new(NONE), notes: Mutex::default(), moved: watch::Sender::new(0) }
+impl Default for LagBound {
+    fn default() -> LagBound {
+        LagBound { bound: AtomicU64::new(NONE), notes: Mutex::default(), moved: watch::Sender::new(0) }
     }
 }
 
-impl Bound {
+impl LagBound {
     /// Sets the bound, or removes it, which releases all waiting commits.
     pub(crate) fn set(&self, ms: Option<u64>) {
         let ms = ms.unwrap_or(NONE);
@@ -90,7 +90,7 @@ impl Bound {
     }
 
     /// Records that the VDL is advancing from `before`.
-    pub(crate) fn moves_on(&self, before: Lsn) {
+    pub(crate) fn record_vdl_advance(&self, before: Lsn) {
         if self.is_set() {
             self.notes.lock().moves_on(Instant::now(), before);
         }
@@ -103,7 +103,7 @@ impl Bound {
     }
 
     /// Resolves when the durable commit at `lsn` may be acknowledged. `vdl` returns the current VDL.
-    pub(crate) async fn passes(&self, lsn: Lsn, vdl: impl Fn() -> Lsn) {
+    pub(crate) async fn wait_until_within(&self, lsn: Lsn, vdl: impl Fn() -> Lsn) {
         let mut moved = self.moved.subscribe();
         loop {
             moved.mark_unchanged();
@@ -147,10 +147,10 @@ mod tests {
 
     #[tokio::test]
     async fn commits_wait_for_a_follower_or_for_the_end_of_the_bound() {
-        let bound = Bound::default();
+        let bound = LagBound::default();
         let vdl = || Lsn(20);
         let waits = async |lsn| {
-            tokio::time::timeout(Duration::from_millis(20), bound.passes(lsn, vdl)).await.is_err()
+            tokio::time::timeout(Duration::from_millis(20), bound.wait_until_within(lsn, vdl)).await.is_err()
         };
         assert!(!waits(Lsn(20)).await, "there is none");
         bound.set(Some(0));

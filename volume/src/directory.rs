@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_meta::{Attended, Candidate, Grant, MetaClient, MetaError, PgInfo, Renewal, VolumeInfo};
+use sextant_meta::{Candidate, CandidateReply, Grant, MetaClient, MetaError, PgInfo, Renewal, VolumeInfo};
 use sextant_redo::{ClusterId, Geometry, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId};
 
 use crate::host::LocalFuture;
@@ -173,9 +173,9 @@ impl Directory for MetaClient {
                 let standing = standing.standing();
                 let candidate = Candidate { volume, instance: name, advertise, http, epoch: None, standing };
                 match MetaClient::attend(self, &candidate).await {
-                    Ok(Attended::Granted(grant)) => return Ok(grant),
-                    Ok(Attended::TellAnew) => {}
-                    Ok(Attended::Writer { writer, remaining_ms, .. }) => {
+                    Ok(CandidateReply::Granted(grant)) => return Ok(grant),
+                    Ok(CandidateReply::TellAnew) => {}
+                    Ok(CandidateReply::Writer { writer, remaining_ms, .. }) => {
                         let holder =
                             writer.map_or_else(|| "another engine".to_owned(), |writer| writer.instance);
                         return Err(MetaError::LeaseHeld { holder, remaining_ms });

@@ -17,13 +17,13 @@ use sextant_meta::PgInfo;
 use sextant_redo::{ClusterId, Lsn, VolumeEpoch, VolumeId};
 use tokio::sync::{Notify, watch};
 
-use crate::bound::Bound;
+use crate::bound::LagBound;
 use crate::follow::{Durable, Members, ToReplica, Welcome};
 use crate::host::{Clock, Moment};
 use crate::lease::Lease;
 
 /// The maximum amount of log retained for followers, in bytes.
-const KEPT: usize = 32 * 1024 * 1024;
+const RETAINED_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// The amount of log returned per call to a lagging follower, in bytes, so that it catches up in bounded steps.
 const AT_ONCE: usize = 1024 * 1024;
 
@@ -34,7 +34,7 @@ pub struct Feed {
     inner: Mutex<Inner>,
     /// A change counter that wakes followers.
     moved: watch::Sender<u64>,
-    bound: Bound,
+    bound: LagBound,
     /// Notified when a follower needs log that is no longer retained here.
     archive: Notify,
     /// Valid while the driver finds a write quorum in every group. It expires by itself, so a hung driver does not appear
@@ -114,7 +114,7 @@ impl Feed {
             identity,
             inner: Mutex::new(inner),
             moved: watch::Sender::new(0),
-            bound: Bound::default(),
+            bound: LagBound::default(),
             archive: Notify::new(),
             writable: Lease::new(clock),
         })
@@ -161,7 +161,7 @@ impl Feed {
         if inner.keeps {
             inner.bytes += round.bytes;
             inner.rounds.push_back(round);
-            inner.keep_to(KEPT, self.moved.receiver_count() > 0);
+            inner.keep_to(RETAINED_BYTES_MAX, self.moved.receiver_count() > 0);
         } else {
             inner.begins = last;
         }
@@ -172,7 +172,7 @@ impl Feed {
     /// Advances the VDL and wakes the followers.
     pub(crate) fn durable(&self, vdl: Lsn) {
         let mut inner = self.inner.lock();
-        self.bound.moves_on(inner.vdl);
+        self.bound.record_vdl_advance(inner.vdl);
         inner.vdl = inner.vdl.max(vdl);
         let vdl = inner.vdl;
         while inner.catalog.get(1).is_some_and(|next| *next <= vdl) {
@@ -197,7 +197,7 @@ impl Feed {
         self.inner.lock().relayed.is_some()
     }
 
-    pub(crate) fn bound(&self) -> &Bound {
+    pub(crate) fn bound(&self) -> &LagBound {
         &self.bound
     }
 
@@ -300,7 +300,7 @@ impl Inner {
 
     /// Returns the durable point to report to followers. For copied log, this is the latest durable point that the source's writer
     /// reported.
-    fn said(&mut self, now: i64) -> Durable {
+    fn durable_point(&mut self, now: i64) -> Durable {
         let Some(relayed) = &mut self.relayed else {
             return Durable { vdl: self.vdl, catalog: self.catalog_at(self.vdl), at: now };
         };
@@ -362,7 +362,7 @@ impl Follower {
             self.next += 1;
             news.extend(round.batches.iter().cloned().map(ToReplica::Batch));
         }
-        let said = inner.said(now);
+        let said = inner.durable_point(now);
         // A new relayed report for the same VDL is also sent, and serves as a heartbeat.
         if said.vdl > self.told.vdl || (inner.relayed.is_some() && said != self.told) {
             self.told = said;
@@ -375,14 +375,14 @@ impl Follower {
     #[must_use]
     pub fn is_over(&self) -> bool {
         let mut inner = self.feed.inner.lock();
-        let is_told = self.told.vdl == inner.said(0).vdl;
+        let is_told = self.told.vdl == inner.durable_point(0).vdl;
         inner.ended && self.next == inner.gone + inner.rounds.len() as u64 && is_told
     }
 
     /// Returns a heartbeat message, to be sent when there is nothing new.
     #[must_use]
     pub fn alive(&mut self, now: i64) -> ToReplica {
-        let said = self.feed.inner.lock().said(now);
+        let said = self.feed.inner.lock().durable_point(now);
         // If the VDL has advanced meanwhile, it must not be reported before its log.
         if said.vdl == self.told.vdl {
             self.told = said;
@@ -487,6 +487,6 @@ mod tests {
         assert!(news.len() == 2 && more, "a little at a time");
         (0..40).for_each(|n| round(&feed, 1 << 20, 400 + n));
         assert_eq!(slow.take(0).expect_err("too far behind"), Behind);
-        assert!(feed.inner.lock().bytes <= KEPT);
+        assert!(feed.inner.lock().bytes <= RETAINED_BYTES_MAX);
     }
 }

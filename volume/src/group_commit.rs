@@ -38,7 +38,7 @@ const MOST: usize = 3;
 
 /// The log and commits that have accumulated for the next round.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Gathered {
+pub(crate) struct PendingLog {
     /// The number of bytes logged since the previous round.
     pub(crate) bytes: u64,
     /// The number of commits that wait for this log.
@@ -49,38 +49,38 @@ pub(crate) struct Gathered {
 
 /// The decision on when to send the next round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Next {
+pub(crate) enum SendDecision {
     /// There is nothing to send.
     Nothing,
     /// Decide again at this time, or when more commits are waiting.
     At(Moment),
-    Now(Why),
+    Now(SendReason),
 }
 
 /// The reason why a round is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Why {
+pub(crate) enum SendReason {
     /// The accumulated log has reached the size limit.
-    Much,
+    SizeLimit,
     /// No commit waits for the log, and it has accumulated long enough.
     Gathered,
     /// At least as many commits are waiting as transactions are open.
-    Together,
+    EnoughCommits,
     /// More transactions are open than commits are waiting, but waiting did not help the last time.
-    Alone,
+    WaitSkipped,
     /// The commits have waited long enough for other commits.
-    Patient,
+    WaitExpired,
 }
 
-impl Why {
+impl SendReason {
     /// Returns the reason's label in metrics.
     pub(crate) fn name(self) -> &'static str {
         match self {
-            Why::Much => "much",
-            Why::Gathered => "gathered",
-            Why::Together => "together",
-            Why::Alone => "alone",
-            Why::Patient => "patient",
+            SendReason::SizeLimit => "much",
+            SendReason::Gathered => "gathered",
+            SendReason::EnoughCommits => "together",
+            SendReason::WaitSkipped => "alone",
+            SendReason::WaitExpired => "patient",
         }
     }
 }
@@ -119,9 +119,9 @@ pub(crate) struct GroupCommit {
 
 impl GroupCommit {
     /// Decides whether to send the accumulated log. Call it only while no round is in flight.
-    pub(crate) fn next(&mut self, now: Moment, log: Gathered) -> Next {
+    pub(crate) fn next(&mut self, now: Moment, log: PendingLog) -> SendDecision {
         if log.bytes >= GATHERED_BYTES {
-            return Next::Now(Why::Much);
+            return SendDecision::Now(SendReason::SizeLimit);
         }
         if log.waiting == 0 {
             return self.gather(now, log.bytes);
@@ -132,12 +132,12 @@ impl GroupCommit {
             self.committers.take_if(|committers| committers.until <= now);
         }
         let for_back = self.committers.as_ref().filter(|of| log.waiting < of.most).map(|of| of.until);
-        let Some(until) = for_open.max(for_back) else { return Next::Now(Why::Together) };
+        let Some(until) = for_open.max(for_back) else { return SendDecision::Now(SendReason::EnoughCommits) };
         if !self.tries.is_due() {
-            return Next::Now(Why::Alone);
+            return SendDecision::Now(SendReason::WaitSkipped);
         }
         self.wait.get_or_insert(Wait { since, found: log.waiting });
-        if until <= now { Next::Now(Why::Patient) } else { Next::At(until) }
+        if until <= now { SendDecision::Now(SendReason::WaitExpired) } else { SendDecision::At(until) }
     }
 
     /// Returns how many waiting commits to expect from the sessions that the last round acknowledged.
@@ -149,13 +149,13 @@ impl GroupCommit {
         self.usual.map_or(Duration::ZERO, |usual| (rounds * usual).min(PATIENCE_MAX))
     }
 
-    fn gather(&mut self, now: Moment, bytes: u64) -> Next {
+    fn gather(&mut self, now: Moment, bytes: u64) -> SendDecision {
         if bytes == 0 {
             self.gather_until = None;
-            return Next::Nothing;
+            return SendDecision::Nothing;
         }
         let until = *self.gather_until.get_or_insert(now + GATHER);
-        if until <= now { Next::Now(Why::Gathered) } else { Next::At(until) }
+        if until <= now { SendDecision::Now(SendReason::Gathered) } else { SendDecision::At(until) }
     }
 
     /// Records that a round with `waiting` commits is being sent.
@@ -187,8 +187,8 @@ mod tests {
     const MS: Duration = Duration::from_millis(1);
     const START: Moment = Duration::from_secs(100);
 
-    fn gathered(waiting: usize, open: usize) -> Gathered {
-        Gathered { bytes: 100, waiting, open }
+    fn gathered(waiting: usize, open: usize) -> PendingLog {
+        PendingLog { bytes: 100, waiting, open }
     }
 
     /// Returns a state whose rounds take `round`, and whose last round is so old that no session is expected back.
@@ -203,36 +203,40 @@ mod tests {
     #[test]
     fn log_without_a_waiting_commit_gathers_until_it_is_old_or_much() {
         let (mut commits, now) = (GroupCommit::default(), START);
-        assert_eq!(commits.next(now, Gathered { bytes: 0, ..gathered(0, 5) }), Next::Nothing);
-        assert_eq!(commits.next(now, gathered(0, 5)), Next::At(now + GATHER));
-        assert_eq!(commits.next(now + 9 * MS, gathered(0, 5)), Next::At(now + GATHER));
-        assert_eq!(commits.next(now + GATHER, gathered(0, 5)), Next::Now(Why::Gathered));
-        let much = Gathered { bytes: GATHERED_BYTES, ..gathered(0, 5) };
-        assert_eq!(commits.next(now, much), Next::Now(Why::Much));
+        assert_eq!(commits.next(now, PendingLog { bytes: 0, ..gathered(0, 5) }), SendDecision::Nothing);
+        assert_eq!(commits.next(now, gathered(0, 5)), SendDecision::At(now + GATHER));
+        assert_eq!(commits.next(now + 9 * MS, gathered(0, 5)), SendDecision::At(now + GATHER));
+        assert_eq!(commits.next(now + GATHER, gathered(0, 5)), SendDecision::Now(SendReason::Gathered));
+        let much = PendingLog { bytes: GATHERED_BYTES, ..gathered(0, 5) };
+        assert_eq!(commits.next(now, much), SendDecision::Now(SendReason::SizeLimit));
     }
 
     #[test]
     fn a_lone_commit_does_not_wait_for_company() {
         let now = START;
         let mut commits = used_to(MS, now);
-        assert_eq!(commits.next(now, gathered(1, 0)), Next::Now(Why::Together));
-        assert_eq!(commits.next(now, gathered(1, 1)), Next::Now(Why::Together), "two take turns");
+        assert_eq!(commits.next(now, gathered(1, 0)), SendDecision::Now(SendReason::EnoughCommits));
+        assert_eq!(
+            commits.next(now, gathered(1, 1)),
+            SendDecision::Now(SendReason::EnoughCommits),
+            "two take turns"
+        );
     }
 
     #[test]
     fn a_commit_waits_until_half_are_there_or_two_rounds_time_is_over() {
         let now = START;
         let mut commits = used_to(MS, now);
-        assert_eq!(commits.next(now, gathered(1, 15)), Next::At(now + 2 * MS));
-        assert_eq!(commits.next(now + MS, gathered(7, 9)), Next::At(now + 2 * MS));
-        assert_eq!(commits.next(now + MS, gathered(8, 8)), Next::Now(Why::Together));
-        assert_eq!(commits.next(now + 2 * MS, gathered(3, 9)), Next::Now(Why::Patient));
+        assert_eq!(commits.next(now, gathered(1, 15)), SendDecision::At(now + 2 * MS));
+        assert_eq!(commits.next(now + MS, gathered(7, 9)), SendDecision::At(now + 2 * MS));
+        assert_eq!(commits.next(now + MS, gathered(8, 8)), SendDecision::Now(SendReason::EnoughCommits));
+        assert_eq!(commits.next(now + 2 * MS, gathered(3, 9)), SendDecision::Now(SendReason::WaitExpired));
         let mut slow = used_to(50 * MS, now);
-        assert_eq!(slow.next(now, gathered(1, 15)), Next::At(now + PATIENCE_MAX));
+        assert_eq!(slow.next(now, gathered(1, 15)), SendDecision::At(now + PATIENCE_MAX));
         let mut first = GroupCommit::default();
         assert_eq!(
             first.next(now, gathered(1, 15)),
-            Next::Now(Why::Patient),
+            SendDecision::Now(SendReason::WaitExpired),
             "how long a round takes is not known yet"
         );
     }
@@ -241,7 +245,7 @@ mod tests {
     fn waits(commits: &mut GroupCommit, now: Moment, rounds: usize, came: usize) -> usize {
         let mut waits = 0;
         for _ in 0..rounds {
-            waits += usize::from(matches!(commits.next(now, gathered(1, 9)), Next::At(_)));
+            waits += usize::from(matches!(commits.next(now, gathered(1, 9)), SendDecision::At(_)));
             commits.send(now, 1 + came);
             commits.end(now + MS, 0);
         }
@@ -255,12 +259,12 @@ mod tests {
         commits.send(now, 10);
         commits.end(now + MS, 6);
         assert_eq!(commits.expected(now + MS), 12, "of 16");
-        assert_eq!(commits.next(now + MS, gathered(6, 0)), Next::At(now + 2 * MS));
+        assert_eq!(commits.next(now + MS, gathered(6, 0)), SendDecision::At(now + 2 * MS));
         let soon = now + MS + MS / 2;
-        assert_eq!(commits.next(soon, gathered(11, 0)), Next::At(now + 2 * MS));
-        assert_eq!(commits.next(soon, gathered(12, 0)), Next::Now(Why::Together));
-        assert_eq!(commits.next(soon, gathered(12, 13)), Next::At(now + 3 * MS), "more are at work");
-        assert_eq!(commits.next(now + 2 * MS, gathered(11, 0)), Next::Now(Why::Patient));
+        assert_eq!(commits.next(soon, gathered(11, 0)), SendDecision::At(now + 2 * MS));
+        assert_eq!(commits.next(soon, gathered(12, 0)), SendDecision::Now(SendReason::EnoughCommits));
+        assert_eq!(commits.next(soon, gathered(12, 13)), SendDecision::At(now + 3 * MS), "more are at work");
+        assert_eq!(commits.next(now + 2 * MS, gathered(11, 0)), SendDecision::Now(SendReason::WaitExpired));
     }
 
     #[test]
@@ -270,10 +274,14 @@ mod tests {
         commits.send(now, 10);
         commits.end(now + MS, 0);
         assert_eq!(commits.expected(now + 4 * MS), 0);
-        assert_eq!(commits.next(now + 4 * MS, gathered(1, 0)), Next::Now(Why::Together));
+        assert_eq!(commits.next(now + 4 * MS, gathered(1, 0)), SendDecision::Now(SendReason::EnoughCommits));
         commits.send(now + 4 * MS, 1);
         commits.end(now + 5 * MS, 0);
-        assert_eq!(commits.next(now + 5 * MS, gathered(1, 0)), Next::Now(Why::Together), "back, and alone");
+        assert_eq!(
+            commits.next(now + 5 * MS, gathered(1, 0)),
+            SendDecision::Now(SendReason::EnoughCommits),
+            "back, and alone"
+        );
     }
 
     #[test]
@@ -282,8 +290,8 @@ mod tests {
         let mut commits = used_to(MS, now);
         commits.send(now, 1);
         commits.end(now + MS, 1);
-        assert_eq!(commits.next(now + MS, gathered(1, 0)), Next::At(now + 2 * MS));
-        assert_eq!(commits.next(now + MS, gathered(2, 0)), Next::Now(Why::Together));
+        assert_eq!(commits.next(now + MS, gathered(1, 0)), SendDecision::At(now + 2 * MS));
+        assert_eq!(commits.next(now + MS, gathered(2, 0)), SendDecision::Now(SendReason::EnoughCommits));
     }
 
     #[test]

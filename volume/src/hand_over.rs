@@ -13,7 +13,7 @@ pub(crate) struct HandOver {
 
 impl HandOver {
     /// Requests a switchover to `successor`.
-    pub(crate) fn wish(&self, successor: String) {
+    pub(crate) fn request(&self, successor: String) {
         if self.successor.set(successor).is_ok() {
             self.said.notify_waiters();
         }

@@ -7,12 +7,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use sextant_node::statement;
-use sextant_redo::excerpt::{Excerpt, Selection};
+use sextant_redo::excerpt::{FilteredPage, Selection};
 use sextant_redo::wire::{PageResult, Reply, Request};
 use sextant_redo::{Geometry, NodeId, PAGE_SIZE, PageId, page};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::driver::{Command, PagesCame, PagesRead, ReadPoint};
+use crate::driver::{Command, PagesRead, PagesReply, ReadPoint};
 use crate::metrics::METRICS;
 
 static ZERO: [u8; PAGE_SIZE] = [0; PAGE_SIZE];
@@ -59,7 +59,7 @@ impl std::fmt::Debug for PageImage {
 
 /// A read of filtered pages that proceeds whether or not it is awaited. It yields one entry per page, which is `None` if the page
 /// must be read in full.
-pub type Excerpts = Pin<Box<dyn Future<Output = Vec<Option<Excerpt>>> + Send + Sync>>;
+pub type Excerpts = Pin<Box<dyn Future<Output = Vec<Option<FilteredPage>>> + Send + Sync>>;
 
 /// Returns the result for a store that cannot filter pages.
 pub(crate) fn no_excerpts(pages: &[PageId]) -> Excerpts {
@@ -74,7 +74,7 @@ pub(crate) fn requests(geometry: Geometry, pages: &[PageId]) -> impl Iterator<It
 
 /// Immediately sends one multi-page read to the driver. The future yields an image per page, or `None` for a page that must be
 /// read individually.
-pub(crate) fn ask(
+pub(crate) fn request_pages(
     commands: &mpsc::UnboundedSender<Command>,
     pages: &[PageId],
     at: Option<ReadPoint>,
@@ -82,14 +82,14 @@ pub(crate) fn ask(
     let (answer, pages) = (send(commands, pages, at, None), pages.to_vec());
     async move {
         match answer.await {
-            Ok(Some(PagesCame { from, reply: Reply::PageResults(results) })) => check(&pages, from, results),
+            Ok(Some(PagesReply { from, reply: Reply::PageResults(results) })) => check(&pages, from, results),
             _ => vec![None; pages.len()],
         }
     }
 }
 
 /// Immediately sends the driver one read of filtered pages.
-pub(crate) fn ask_excerpts(
+pub(crate) fn request_filtered_pages(
     commands: &mpsc::UnboundedSender<Command>,
     pages: &[PageId],
     at: Option<ReadPoint>,
@@ -97,10 +97,10 @@ pub(crate) fn ask_excerpts(
 ) -> Excerpts {
     let (answer, count) = (send(commands, pages, at, Some(selection.clone())), pages.len());
     Box::pin(async move {
-        let Ok(Some(PagesCame { from, reply: Reply::Excerpts(all) })) = answer.await else {
+        let Ok(Some(PagesReply { from, reply: Reply::Excerpts(all) })) = answer.await else {
             return vec![None; count];
         };
-        let all: Vec<_> = all.into_iter().map(|bytes| Excerpt::decode(&bytes?).ok()).collect();
+        let all: Vec<_> = all.into_iter().map(|bytes| FilteredPage::decode(&bytes?).ok()).collect();
         let came = all.iter().flatten().count() as u64;
         METRICS.page_reads.with_label_values(&[from.to_string().as_str(), "excerpt"]).inc_by(came);
         all
@@ -112,7 +112,7 @@ fn send(
     pages: &[PageId],
     at: Option<ReadPoint>,
     selection: Option<Arc<Selection>>,
-) -> oneshot::Receiver<Option<PagesCame>> {
+) -> oneshot::Receiver<Option<PagesReply>> {
     let (reply, answer) = oneshot::channel();
     let wanted = PagesRead { pages: pages.to_vec(), at, statement: statement::current(), selection };
     // If the driver has stopped there is no reply, and the single-page fallback reports the reason.

@@ -15,7 +15,7 @@ impl Volume {
     /// Appends a copied mini-transaction whose changes already have LSNs, all above [`crate::LogStore::last`]. The protection
     /// groups of its pages must exist.
     pub fn append_kept(&self, mtr: &mut Mtr) -> Lsn {
-        self.shared.log.append_kept(mtr)
+        self.shared.log.append_with_lsns(mtr)
     }
 
     /// Returns the LSN above which no record may end. It advances with the VDL. If the source's LSNs jump beyond it, the volume

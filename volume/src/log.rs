@@ -17,7 +17,7 @@ use sextant_redo::{BatchBuilder, Geometry, Lsn, Mtr, RecordLinks, SegmentId, Vol
 use tokio::sync::Notify;
 
 use crate::Reservation;
-use crate::group_commit::{GATHERED_BYTES, Gathered};
+use crate::group_commit::{GATHERED_BYTES, PendingLog};
 use crate::log_quota::LogQuota;
 use crate::metrics::METRICS;
 
@@ -54,19 +54,19 @@ struct Inner {
     groups: Vec<Group>,
     /// The groups with an open batch, ordered by the batch's first LSN.
     open: Vec<usize>,
-    full: Vec<Filled>,
+    full: Vec<ClosedBatch>,
 }
 
 struct Group {
     segment: SegmentId,
     last: Lsn,
-    start: Start,
+    start: BatchStart,
     builder: BatchBuilder,
 }
 
 /// The first LSN of a batch and its links to earlier records.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Start {
+pub(crate) struct BatchStart {
     pub(crate) first: Lsn,
     /// The volume's record that precedes `first`.
     pub(crate) prev_volume: Lsn,
@@ -77,16 +77,16 @@ pub(crate) struct Start {
 }
 
 /// A batch that is closed to new records but not sealed yet.
-pub(crate) struct Filled {
+pub(crate) struct ClosedBatch {
     pub(crate) group: usize,
-    pub(crate) start: Start,
+    pub(crate) start: BatchStart,
     pub(crate) builder: BatchBuilder,
 }
 
 /// All log written since the previous round.
 pub(crate) struct Round {
     /// The batches, ordered by first LSN.
-    pub(crate) batches: Vec<Filled>,
+    pub(crate) batches: Vec<ClosedBatch>,
     /// The last LSN of the volume's log, which is a consistency point.
     pub(crate) last: Lsn,
 }
@@ -127,7 +127,7 @@ impl Log {
         inner.groups.push(Group {
             segment,
             last,
-            start: Start::default(),
+            start: BatchStart::default(),
             builder: BatchBuilder::new(segment, self.epoch),
         });
     }
@@ -173,7 +173,7 @@ impl Log {
 
     /// Appends a mini-transaction from another region's log. Its changes already have LSNs, above all existing ones. No space is
     /// reserved, so the caller must respect [`LogQuota::limit`].
-    pub(crate) fn append_kept(&self, mtr: &mut Mtr) -> Lsn {
+    pub(crate) fn append_with_lsns(&self, mtr: &mut Mtr) -> Lsn {
         let (lsn, gathered, bytes) = {
             let mut inner = self.inner.lock();
             let before = inner.next;
@@ -235,10 +235,10 @@ impl Log {
     }
 
     /// Returns the amount of unsent log and the numbers of waiting commits and open transactions.
-    pub(crate) fn gathered(&self) -> Gathered {
+    pub(crate) fn gathered(&self) -> PendingLog {
         let taken = Lsn(self.wake.taken.load(SeqCst));
         let bytes = self.next_lsn().since(taken);
-        Gathered { bytes, waiting: self.wake.waiting.load(SeqCst), open: self.open.load(SeqCst) }
+        PendingLog { bytes, waiting: self.wake.waiting.load(SeqCst), open: self.open.load(SeqCst) }
     }
 
     /// Takes all unsent log, or returns `None` if there is none.
@@ -288,7 +288,7 @@ impl Inner {
                 is_cpl: n + 1 == count,
             };
             if group.builder.is_empty() {
-                group.start = Start {
+                group.start = BatchStart {
                     first: links.lsn,
                     prev_volume: links.prev_volume,
                     cpl_before,
@@ -309,8 +309,8 @@ impl Inner {
 
 impl Group {
     /// Closes the open batch without sealing it, because sealing computes a checksum, which should not happen under the lock.
-    fn close(&mut self, index: usize, epoch: VolumeEpoch) -> Filled {
+    fn close(&mut self, index: usize, epoch: VolumeEpoch) -> ClosedBatch {
         let empty = BatchBuilder::new(self.segment, epoch);
-        Filled { group: index, start: self.start, builder: std::mem::replace(&mut self.builder, empty) }
+        ClosedBatch { group: index, start: self.start, builder: std::mem::replace(&mut self.builder, empty) }
     }
 }

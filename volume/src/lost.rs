@@ -8,12 +8,12 @@ use crate::VolumeError;
 
 /// A write-once cell for the error that ended this instance's use of the volume. It wakes waiters in arrival order.
 #[derive(Debug, Default)]
-pub(crate) struct Lost {
+pub(crate) struct LossSignal {
     reason: OnceLock<VolumeError>,
     said: Notify,
 }
 
-impl Lost {
+impl LossSignal {
     /// Sets the reason. Returns false if one was already set.
     pub(crate) fn set(&self, reason: VolumeError) -> bool {
         let is_first = self.reason.set(reason).is_ok();
@@ -45,7 +45,7 @@ mod tests {
 
     #[tokio::test]
     async fn the_first_reason_counts_and_reaches_everybody() {
-        let lost = Arc::new(Lost::default());
+        let lost = Arc::new(LossSignal::default());
         let waiting = tokio::spawn({
             let lost = Arc::clone(&lost);
             async move { lost.wait().await }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use sextant_redo::excerpt::{Cutter, Excerpt, Selection};
+use sextant_redo::excerpt::{FilteredPage, PageFilter, Selection};
 use sextant_redo::{
     Batch, BatchBuilder, Geometry, Lsn, Mtr, Page, PageId, PgId, RecordLinks, SegmentId, VolumeEpoch,
     VolumeId, apply,
@@ -299,10 +299,10 @@ impl LogStore for MemoryStore {
 
     fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> Excerpts {
         self.excerpts.fetch_add(pages.len() as u64, std::sync::atomic::Ordering::Relaxed);
-        let (log, vdl, mut cutter) = (self.log.lock(), self.vdl(), Cutter::new(selection));
+        let (log, vdl, mut cutter) = (self.log.lock(), self.vdl(), PageFilter::new(selection));
         let cut = |page| {
             let image = log.pages.get(page)?.iter().rfind(|image| image.lsn() <= vdl)?;
-            Excerpt::decode(&cutter.cut(&image.0)?.into()).ok()
+            FilteredPage::decode(&cutter.cut(&image.0)?.into()).ok()
         };
         Box::pin(std::future::ready(pages.iter().map(cut).collect::<Vec<_>>()))
     }

@@ -304,7 +304,7 @@ impl Opener {
             match driver.recover(deadline, PROGRESS_PATIENCE.min(self.deadline)).await? {
                 Attempt::Again => {
                     tracing::warn!(volume = %driver.setup.name, "opening again under another epoch");
-                    driver.tell_renewer(true);
+                    driver.notify_renewer(true);
                 }
                 Attempt::Done { vdl } => {
                     let (granted_after, recovered_after) = (granted - began, host.now() - granted);

@@ -33,7 +33,7 @@ struct Outage {
 
 /// A log message about an outage, with its severity.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Line {
+pub(crate) enum OutageMessage {
     /// A group has no write quorum, so commits wait.
     Error(String),
     /// A node's copies are unavailable.
@@ -50,7 +50,7 @@ impl Outages {
         groups: &mut [GroupStatus],
         nodes: &[NodeStatus],
         now: Moment,
-    ) -> Vec<Line> {
+    ) -> Vec<OutageMessage> {
         self.note_copies(groups, now);
         let mut lines = self.note_groups(groups, nodes, now);
         lines.extend(self.note_nodes(groups, nodes, now));
@@ -70,14 +70,19 @@ impl Outages {
         self.copies = copies;
     }
 
-    fn note_groups(&mut self, groups: &mut [GroupStatus], nodes: &[NodeStatus], now: Moment) -> Vec<Line> {
+    fn note_groups(
+        &mut self,
+        groups: &mut [GroupStatus],
+        nodes: &[NodeStatus],
+        now: Moment,
+    ) -> Vec<OutageMessage> {
         let mut lines = Vec::new();
         for group in groups {
             let pg = group.pg;
             if group.writable {
                 if let Some(Outage { since, logged: true }) = self.groups.remove(&pg) {
                     let lasted = now.saturating_sub(since).as_secs();
-                    lines.push(Line::Info(format!(
+                    lines.push(OutageMessage::Info(format!(
                         "protection group {pg} can be written again after {lasted} s; commits are answered"
                     )));
                 }
@@ -87,14 +92,19 @@ impl Outages {
             let lasts = now.saturating_sub(outage.since);
             let problem = describe(group, nodes, lasts);
             if lasts >= LOGGED_AFTER && !std::mem::replace(&mut outage.logged, true) {
-                lines.push(Line::Error(problem.clone()));
+                lines.push(OutageMessage::Error(problem.clone()));
             }
             group.problem = Some(problem);
         }
         lines
     }
 
-    fn note_nodes(&mut self, groups: &[GroupStatus], nodes: &[NodeStatus], now: Moment) -> Vec<Line> {
+    fn note_nodes(
+        &mut self,
+        groups: &[GroupStatus],
+        nodes: &[NodeStatus],
+        now: Moment,
+    ) -> Vec<OutageMessage> {
         let mut lines = Vec::new();
         for node in nodes {
             let is_missing = |m: &MemberStatus| m.node == node.node && !m.live && !m.catching_up;
@@ -105,7 +115,10 @@ impl Outages {
             if missing == 0 {
                 if let Some(Outage { since, logged: true }) = self.nodes.remove(&node.node) {
                     let lasted = now.saturating_sub(since).as_secs();
-                    lines.push(Line::Info(format!("{} takes log again after {lasted} s", name(node))));
+                    lines.push(OutageMessage::Info(format!(
+                        "{} takes log again after {lasted} s",
+                        name(node)
+                    )));
                 }
                 continue;
             }
@@ -117,7 +130,11 @@ impl Outages {
                     0 => "writes go on with the other copies".to_owned(),
                     _ => format!("commits to {blocked} of {missing} protection groups there wait"),
                 };
-                lines.push(Line::Warning(format!("{} takes no log{}: {writes}", name(node), reason(node))));
+                lines.push(OutageMessage::Warning(format!(
+                    "{} takes no log{}: {writes}",
+                    name(node),
+                    reason(node)
+                )));
             }
         }
         lines
@@ -196,7 +213,7 @@ mod tests {
         (1..=6).map(node).collect()
     }
 
-    fn at(outages: &mut Outages, live: u64, s: u64) -> (GroupStatus, Vec<Line>) {
+    fn at(outages: &mut Outages, live: u64, s: u64) -> (GroupStatus, Vec<OutageMessage>) {
         let mut groups = [group(live)];
         let lines = outages.note(&mut groups, &nodes(), Duration::from_secs(s));
         let [group] = groups;
@@ -216,10 +233,10 @@ mod tests {
         let (group, lines) = at(&mut outages, 5, 12);
         assert_eq!(group.members[5].away_s, Some(2));
         let told = "storage node 6 at 10.0.0.6:5461 in az 2 takes no log (device full): writes go on with the other copies";
-        assert_eq!(lines, [Line::Warning(told.to_owned())]);
+        assert_eq!(lines, [OutageMessage::Warning(told.to_owned())]);
         assert_eq!(at(&mut outages, 5, 13).1, []);
         let back = "storage node 6 at 10.0.0.6:5461 in az 2 takes log again after 32 s";
-        assert_eq!(at(&mut outages, 6, 42).1, [Line::Info(back.to_owned())]);
+        assert_eq!(at(&mut outages, 6, 42).1, [OutageMessage::Info(back.to_owned())]);
     }
 
     #[test]
@@ -234,12 +251,12 @@ mod tests {
         ] {
             assert!(problem.contains(part), "{part} in {problem}");
         }
-        assert_eq!(lines[0], Line::Error(problem));
+        assert_eq!(lines[0], OutageMessage::Error(problem));
         assert_eq!(lines.len(), 4, "and each node");
         let (group, lines) = at(&mut outages, 6, 80);
         assert_eq!((group.problem, lines.len()), (None, 4));
         assert!(
-            matches!(&lines[0], Line::Info(text) if text.contains("can be written again after 70 s")),
+            matches!(&lines[0], OutageMessage::Info(text) if text.contains("can be written again after 70 s")),
             "{lines:?}"
         );
     }

@@ -29,7 +29,7 @@ const DRIVER_HUNG: Duration = Duration::from_secs(10);
 
 /// The driver's heartbeat to the renewer.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Pulse {
+pub(crate) struct DriverHeartbeat {
     /// The most recently granted epoch.
     pub(crate) epoch: VolumeEpoch,
     /// Whether the driver is requesting the next epoch itself, in which case being fenced is not a loss.
@@ -38,7 +38,7 @@ pub(crate) struct Pulse {
     pub(crate) at: Moment,
 }
 
-impl Pulse {
+impl DriverHeartbeat {
     fn has_left(&self, epoch: VolumeEpoch) -> bool {
         self.reopens || self.epoch != epoch
     }
@@ -51,7 +51,7 @@ pub(crate) struct Renewer {
     pub(crate) instance: Instance,
     pub(crate) lease: Arc<Lease>,
     pub(crate) hand_over: Arc<HandOver>,
-    pub(crate) driver: watch::Receiver<Pulse>,
+    pub(crate) driver: watch::Receiver<DriverHeartbeat>,
     /// When the grant was requested, and the length of its lease.
     pub(crate) granted: (Moment, Duration),
 }
@@ -99,7 +99,7 @@ impl Renewer {
         let mut is_failing = false;
         loop {
             host.sleep(next.saturating_sub(host.now()).max(PAUSE_MIN)).await;
-            let (Pulse { epoch, at, .. }, asked) = (*self.driver.borrow(), host.now());
+            let (DriverHeartbeat { epoch, at, .. }, asked) = (*self.driver.borrow(), host.now());
             if asked > at + DRIVER_HUNG {
                 next = asked + length / PAUSE;
                 continue;
@@ -109,7 +109,7 @@ impl Renewer {
                     length = Duration::from_millis(renewal.lease_ms);
                     self.lease.renewed(asked, length);
                     next = asked + length / RENEWALS;
-                    renewal.successor.into_iter().for_each(|successor| self.hand_over.wish(successor));
+                    renewal.successor.into_iter().for_each(|successor| self.hand_over.request(successor));
                     if std::mem::take(&mut is_failing) {
                         tracing::info!("lease renewal is working again");
                     }
@@ -148,7 +148,7 @@ mod tests {
         let member = TcpListener::bind("127.0.0.1:0").expect("a port");
         let client = MetaClient::new(vec![member.local_addr().expect("bound")]);
         let (host, text) = (TokioHost, || "x".to_owned());
-        let (_pulse, driver) = watch::channel(Pulse {
+        let (_pulse, driver) = watch::channel(DriverHeartbeat {
             epoch: VolumeEpoch(1),
             reopens: false,
             at: host.now().saturating_sub(idle),

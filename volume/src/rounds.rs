@@ -7,14 +7,14 @@ use sextant_redo::{BatchName, Lsn};
 
 /// The number of batches remembered: about a second's worth on a busy engine. That suffices, because lookups directly follow the
 /// commit.
-const KEPT: usize = 4096;
+const BATCHES_MAX: usize = 4096;
 
 /// The batch names of the most recent rounds.
 #[derive(Default)]
-pub(crate) struct Rounds(Mutex<Kept>);
+pub(crate) struct Rounds(Mutex<RecentBatches>);
 
 #[derive(Default)]
-struct Kept {
+struct RecentBatches {
     /// Each batch with the last LSN of its round, in LSN order.
     batches: VecDeque<(Lsn, BatchName)>,
     /// Rounds up to this LSN are forgotten, at least in part.
@@ -26,7 +26,7 @@ impl Rounds {
     pub(crate) fn sent(&self, last: Lsn, batches: impl Iterator<Item = BatchName>) {
         let mut kept = self.0.lock();
         for batch in batches {
-            if kept.batches.len() >= KEPT
+            if kept.batches.len() >= BATCHES_MAX
                 && let Some((last, _)) = kept.batches.pop_front()
             {
                 kept.forgotten = last;
@@ -64,7 +64,7 @@ mod tests {
         assert_eq!(rounds.with(Lsn(14)).as_deref(), Some("0:20,3:14"));
         assert_eq!(rounds.with(Lsn(21)).as_deref(), Some("0:30"));
         assert_eq!(rounds.with(Lsn(31)), None, "not sent yet");
-        for last in 100..100 + KEPT as u64 {
+        for last in 100..100 + BATCHES_MAX as u64 {
             rounds.sent(Lsn(last), [name(0, last)].into_iter());
         }
         assert_eq!(rounds.with(Lsn(30)), None, "forgotten");

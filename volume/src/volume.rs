@@ -77,11 +77,11 @@ impl Volume {
     ) -> Result<Page, VolumeError> {
         let at = Some(ReadPoint { lsn: read_point, required_scl });
         let wanted = PageRead { page, at, statement: statement::current() };
-        self.ask(move |reply| Command::Read { wanted, reply }).await
+        self.call_driver(move |reply| Command::Read { wanted, reply }).await
     }
 
     /// Sends a command to the driver and waits for its result.
-    async fn ask<T>(
+    async fn call_driver<T>(
         &self,
         command: impl FnOnce(oneshot::Sender<Result<T, VolumeError>>) -> Command,
     ) -> Result<T, VolumeError> {
@@ -123,7 +123,7 @@ impl LogStore for Volume {
     }
 
     fn forget_origin(&self) -> BoxFuture<'_, Result<(), VolumeError>> {
-        Box::pin(self.ask(|reply| Command::ForgetOrigin { reply }))
+        Box::pin(self.call_driver(|reply| Command::ForgetOrigin { reply }))
     }
 
     fn catalog_changes_at(&self, lsn: Lsn) {
@@ -159,7 +159,7 @@ impl LogStore for Volume {
     }
 
     fn confirm_epoch(&self) -> BoxFuture<'_, Result<(), VolumeError>> {
-        Box::pin(self.ask(|reply| Command::Confirm { reply }))
+        Box::pin(self.call_driver(|reply| Command::Confirm { reply }))
     }
 
     fn durable(&self, lsn: Lsn) -> BoxFuture<'_, Result<(), VolumeError>> {
@@ -171,7 +171,7 @@ impl LogStore for Volume {
             self.shared.commits.durable(lsn).await?;
             tokio::select! {
                 biased;
-                () = self.shared.feed.bound().passes(lsn, || self.shared.commits.vdl()) => Ok(()),
+                () = self.shared.feed.bound().wait_until_within(lsn, || self.shared.commits.vdl()) => Ok(()),
                 error = self.shared.lost.wait() => Err(error),
             }
         })
@@ -183,18 +183,18 @@ impl LogStore for Volume {
 
     fn read_page(&self, page: PageId) -> BoxFuture<'_, Result<Page, VolumeError>> {
         let wanted = PageRead { page, at: None, statement: statement::current() };
-        Box::pin(self.ask(move |reply| Command::Read { wanted, reply }))
+        Box::pin(self.call_driver(move |reply| Command::Read { wanted, reply }))
     }
 
     fn read_pages(&self, pages: &[PageId]) -> BoxFuture<'_, Vec<Option<PageImage>>> {
         let asked: Vec<_> = images::requests(self.geometry, pages)
-            .map(|some| images::ask(&self.commands, some, None))
+            .map(|some| images::request_pages(&self.commands, some, None))
             .collect();
         Box::pin(images::all(asked))
     }
 
     fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> Excerpts {
-        let ask = |some| images::ask_excerpts(&self.commands, some, None, selection);
+        let ask = |some| images::request_filtered_pages(&self.commands, some, None, selection);
         Box::pin(images::all(images::requests(self.geometry, pages).map(ask).collect()))
     }
 
@@ -204,7 +204,7 @@ impl LogStore for Volume {
             return Box::pin(std::future::ready(Ok(())));
         }
         let statement = statement::current();
-        Box::pin(self.ask(move |reply| Command::Grow { statement, pg, reply }))
+        Box::pin(self.call_driver(move |reply| Command::Grow { statement, pg, reply }))
     }
 
     fn set_read_floor(&self, lsn: Lsn) {

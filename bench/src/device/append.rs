@@ -65,9 +65,9 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     let mut cases: Vec<Case> =
         [4, 16, 64].iter().flat_map(|kib| [1, 16].map(|n| Case::new(*kib, n))).collect();
     let node = Node::start(sextant, SETTINGS)?;
-    let fio = Fio::find(node.beside())?;
+    let fio = Fio::find(node.scratch_folder())?;
     let flush = node.metrics()?.flush();
-    let relay = Relay::start(node.beside(), SETTINGS.log_budget_bytes, &flush)?;
+    let relay = Relay::start(node.scratch_folder(), SETTINGS.log_budget_bytes, &flush)?;
     table.configuration = vec![
         SETTINGS.shown(),
         format!(

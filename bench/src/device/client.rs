@@ -17,7 +17,7 @@ const ANSWER_LIMIT: Duration = Duration::from_secs(60);
 #[derive(Debug)]
 pub(super) struct Client {
     stream: TcpStream,
-    received: BytesMut,
+    try_receive: BytesMut,
     chunk: Vec<u8>,
     /// Encoded requests that have not been sent yet.
     queued: Vec<u8>,
@@ -33,12 +33,12 @@ impl Client {
         stream.set_read_timeout(Some(ANSWER_LIMIT)).map_err(BenchError::io(what()))?;
         let mut client = Client {
             stream,
-            received: BytesMut::new(),
+            try_receive: BytesMut::new(),
             chunk: vec![0; 256 << 10],
             queued: Vec::new(),
             next: 0,
         };
-        client.ask(&Request::Hello { cluster, node, peer: PeerKind::Admin })?;
+        client.call(&Request::Hello { cluster, node, peer: PeerKind::Admin })?;
         Ok(client)
     }
 
@@ -87,9 +87,9 @@ impl Client {
     }
 
     /// Returns the next buffered reply with its request number, without blocking.
-    pub(super) fn received(&mut self) -> Result<Option<(u64, Reply)>, BenchError> {
+    pub(super) fn try_receive(&mut self) -> Result<Option<(u64, Reply)>, BenchError> {
         let bad = |what: String| BenchError::Peer(format!("invalid reply from the storage node: {what}"));
-        let frame = frame::decode(&mut self.received).map_err(|e| bad(e.to_string()))?;
+        let frame = frame::decode(&mut self.try_receive).map_err(|e| bad(e.to_string()))?;
         let Some(Frame { kind, request, payload, .. }) = frame else { return Ok(None) };
         match Reply::decode(kind, &payload).map_err(|e| bad(e.to_string()))? {
             Reply::Error(error) => {
@@ -102,19 +102,19 @@ impl Client {
     /// Waits for the next reply to any request. An error reply ends the benchmark.
     pub(super) fn receive(&mut self) -> Result<(u64, Reply), BenchError> {
         loop {
-            if let Some(answer) = self.received()? {
+            if let Some(answer) = self.try_receive()? {
                 return Ok(answer);
             }
             let read = self.stream.read(&mut self.chunk);
             match read.map_err(BenchError::io("cannot read from the storage node"))? {
                 0 => return Err(BenchError::Peer("the storage node closed the connection".into())),
-                n => self.received.extend_from_slice(&self.chunk[..n]),
+                n => self.try_receive.extend_from_slice(&self.chunk[..n]),
             }
         }
     }
 
     /// Sends a request and waits for its reply. No other request may be in flight.
-    pub(super) fn ask(&mut self, request: &Request) -> Result<Reply, BenchError> {
+    pub(super) fn call(&mut self, request: &Request) -> Result<Reply, BenchError> {
         self.send(request)?;
         Ok(self.receive()?.1)
     }

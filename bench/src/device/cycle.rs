@@ -12,7 +12,7 @@ const BATCHES: usize = 8;
 
 /// An encoded batch that can be resent with a new header.
 #[derive(Debug)]
-pub(super) struct Made {
+pub(super) struct EncodedBatch {
     pub(super) header: BatchHeader,
     pub(super) bytes: Vec<u8>,
     /// The pages that the batch modifies, each with its record's LSN offset from the first record.
@@ -21,7 +21,7 @@ pub(super) struct Made {
     pub(super) log: u64,
 }
 
-impl Made {
+impl EncodedBatch {
     /// Rewrites the header so that the batch follows the record `prev` and starts at LSN `first`.
     pub(super) fn move_to(&mut self, prev: Lsn, first: Lsn, vdl: Lsn) {
         let last = first.advance(self.header.last.since(self.header.first));
@@ -35,7 +35,7 @@ impl Made {
 pub(super) struct Cycle {
     /// Maximum size of a batch in bytes.
     bytes: usize,
-    batches: Vec<Made>,
+    batches: Vec<EncodedBatch>,
     next: usize,
     /// Number of consecutive batches that were identical to those of the previous cycle.
     same: usize,
@@ -50,7 +50,7 @@ impl Cycle {
     }
 
     /// Returns the next cached batch, or `None` if the caller must still encode it.
-    pub(super) fn take(&mut self) -> Option<&mut Made> {
+    pub(super) fn take(&mut self) -> Option<&mut EncodedBatch> {
         if self.same < BATCHES {
             return None;
         }
@@ -65,7 +65,7 @@ impl Cycle {
     }
 
     /// Stores a newly encoded batch at the next position of the cycle.
-    pub(super) fn put(&mut self, made: Made) {
+    pub(super) fn put(&mut self, made: EncodedBatch) {
         let at = self.next;
         self.next = (at + 1) % BATCHES;
         let before = self.batches.get(at).map(|before| &before.bytes[BATCH_HEADER..]);

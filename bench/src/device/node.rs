@@ -170,7 +170,7 @@ impl Node {
     }
 
     /// Returns a scratch folder on the same file system as the node's data.
-    pub(super) fn beside(&self) -> &Path {
+    pub(super) fn scratch_folder(&self) -> &Path {
         self.folder.path()
     }
 

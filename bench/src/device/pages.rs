@@ -95,8 +95,8 @@ fn reads(
     writer: &Writer,
     (rounds, seconds): (u32, u32),
 ) -> Result<(), BenchError> {
-    let fio = Fio::find(node.beside())?;
-    let relay = Relay::start(node.beside(), PAGES * 8192, &node.metrics()?.flush())?;
+    let fio = Fio::find(node.scratch_folder())?;
+    let relay = Relay::start(node.scratch_folder(), PAGES * 8192, &node.metrics()?.flush())?;
     let (mut client, mut to_relay) = (node.client()?, relay.client()?);
     let mut lowest = f64::INFINITY;
     for depth in [1u32, 32] {
@@ -169,7 +169,7 @@ fn read_pages(
                 (Reply::Page { .. }, Some(started)) => latencies.push(started.elapsed().as_micros() as u64),
                 (other, _) => return Err(BenchError::Peer(format!("unexpected reply to a read: {other:?}"))),
             }
-            next = client.received()?;
+            next = client.try_receive()?;
         }
     }
 }

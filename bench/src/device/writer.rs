@@ -13,7 +13,7 @@ use sextant_redo::{
 };
 
 use super::client::Client;
-use super::cycle::{Cycle, Made};
+use super::cycle::{Cycle, EncodedBatch};
 use crate::BenchError;
 
 /// Bytes changed by one record. With its header, a record is about 230 bytes of log, like an update of a short row.
@@ -78,7 +78,7 @@ impl Writer {
         says_vdl: bool,
     ) -> Result<Writer, BenchError> {
         let segment = SegmentId { volume: VolumeId(volume), pg: PgId(0) };
-        client.ask(&Request::CreateSegment { segment, epochs: epochs(), kind: SegmentKind::Full })?;
+        client.call(&Request::CreateSegment { segment, epochs: epochs(), kind: SegmentKind::Full })?;
         let random = SEED ^ volume;
         Ok(Writer {
             client,
@@ -192,7 +192,7 @@ impl Writer {
             }
             let batch = builder.seal(self.acknowledged, self.acknowledged).1;
             let append = Append { segment: self.segment, epochs: epochs(), batch };
-            if let Reply::Appended { scl, .. } = self.client.ask(&Request::Append(append))? {
+            if let Reply::Appended { scl, .. } = self.client.call(&Request::Append(append))? {
                 self.acknowledged = self.acknowledged.max(scl);
             }
         }
@@ -235,12 +235,12 @@ impl Writer {
 }
 
 /// Prepares a batch that covers `log` bytes of log for resending.
-fn made(batch: &Bytes, log: u64) -> Result<Made, BenchError> {
+fn made(batch: &Bytes, log: u64) -> Result<EncodedBatch, BenchError> {
     let checked = Batch::decode(batch);
     let checked = checked
         .map_err(|error| BenchError::Peer(format!("the benchmark generated an invalid batch: {error}")))?;
     let header = *checked.header();
     let change = |record: &RecordAt| (record.page, record.lsn.since(header.first));
     let changes = checked.contents().iter().map(change).collect();
-    Ok(Made { header, bytes: batch.to_vec(), changes, log })
+    Ok(EncodedBatch { header, bytes: batch.to_vec(), changes, log })
 }

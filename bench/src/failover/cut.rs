@@ -25,18 +25,18 @@ const DROP: [u64; 2] = [0xb7, 0x95];
 const LICENSE: &CStr = c"Apache-2.0";
 
 /// One cgroup per engine. Empty cgroups are removed on drop.
-pub(super) struct Groups {
+pub(super) struct Cgroups {
     folder: PathBuf,
     drop: OwnedFd,
 }
 
 /// A guard that keeps an engine isolated from the network until it is dropped.
-pub(super) struct Silence {
+pub(super) struct NetworkIsolation {
     _links: Vec<OwnedFd>,
 }
 
-impl Groups {
-    pub(super) fn new() -> Result<Groups, BenchError> {
+impl Cgroups {
+    pub(super) fn new() -> Result<Cgroups, BenchError> {
         let unable = |what: &str| {
             let what = what.to_owned();
             move |error: io::Error| {
@@ -53,19 +53,23 @@ impl Groups {
         let drop = load().map_err(unable("the kernel rejected the BPF program"))?;
         let folder = Path::new(place).join(format!("sextant-bench-{}", std::process::id()));
         fs::create_dir(&folder).map_err(unable(&folder.display().to_string()))?;
-        Ok(Groups { folder, drop })
+        Ok(Cgroups { folder, drop })
     }
 
     /// Restarts every engine of the cluster in its own cgroup. Returns the engine that is the writer afterwards.
-    pub(super) fn take_in(&self, cluster: &SextantCluster, limit: Duration) -> Result<Engine, BenchError> {
+    pub(super) fn restart_engines_in_cgroups(
+        &self,
+        cluster: &SextantCluster,
+        limit: Duration,
+    ) -> Result<Engine, BenchError> {
         for engine in cluster.engines()? {
             let group = self.folder.join(&engine.name);
             fs::create_dir(&group).map_err(BenchError::io(group.display().to_string()))?;
             self.place(cluster, &engine.name)?;
             signal("-KILL", &[engine.pid])?;
-            cluster.settled(limit)?;
+            cluster.wait_for_writer(limit)?;
         }
-        cluster.settled(limit)
+        cluster.wait_for_writer(limit)
     }
 
     /// Moves the cluster's supervisor into the cgroup of `engine`, so that the processes it starts from now on inherit that
@@ -75,16 +79,16 @@ impl Groups {
         fs::write(&file, cluster.supervisor().to_string()).map_err(BenchError::io(file.display().to_string()))
     }
 
-    pub(super) fn cut(&self, engine: &str) -> Result<Silence, BenchError> {
+    pub(super) fn cut(&self, engine: &str) -> Result<NetworkIsolation, BenchError> {
         let cut = || -> io::Result<Vec<OwnedFd>> {
             let group = File::open(self.folder.join(engine))?;
             WAYS.iter().map(|way| link(&self.drop, &group, *way)).collect()
         };
-        Ok(Silence { _links: cut().map_err(BenchError::io(format!("cannot cut {engine} off")))? })
+        Ok(NetworkIsolation { _links: cut().map_err(BenchError::io(format!("cannot cut {engine} off")))? })
     }
 }
 
-impl Drop for Groups {
+impl Drop for Cgroups {
     fn drop(&mut self) {
         let inside = fs::read_dir(&self.folder).into_iter().flatten().flatten();
         // A cgroup that still has processes cannot be removed and is left in place.

@@ -18,10 +18,10 @@ use std::time::{Duration, Instant};
 
 use clap::ValueEnum;
 
-use self::cut::{Groups, Silence};
+use self::cut::{Cgroups, NetworkIsolation};
 use self::load::Load;
 use self::witness::Witnesses;
-use crate::peer::{Engine, SextantCluster, found_between, signal};
+use crate::peer::{Engine, SextantCluster, cache_hit_ratio, signal};
 use crate::table::Table;
 use crate::{BenchArgs, BenchError, command, sql};
 
@@ -139,11 +139,11 @@ impl Series {
 
 /// Runs all rounds of one scenario in a fresh cluster.
 fn series(args: &BenchArgs, sextant: &Path, change: Change, rounds: u32) -> Result<Series, BenchError> {
-    let groups = if change == Change::Cut { Some(Groups::new()?) } else { None };
+    let groups = if change == Change::Cut { Some(Cgroups::new()?) } else { None };
     let cluster = SextantCluster::with_replicas(sextant, args.segments, REPLICAS)?;
-    let mut writer = cluster.settled(LIMIT)?;
+    let mut writer = cluster.wait_for_writer(LIMIT)?;
     if let Some(groups) = &groups {
-        writer = groups.take_in(&cluster, LIMIT)?;
+        writer = groups.restart_engines_in_cgroups(&cluster, LIMIT)?;
     }
     let mut series = Series::default();
     sql::block_on(async {
@@ -155,9 +155,9 @@ fn series(args: &BenchArgs, sextant: &Path, change: Change, rounds: u32) -> Resu
     let load = Load::start(cluster.router(), args.clients);
     let witnesses = Witnesses::start(cluster.engines()?)?;
     for round in 1..=rounds {
-        let at_first = cluster.lookups()?;
+        let at_first = cluster.cache_lookups()?;
         std::thread::sleep(STEADY);
-        let at_change = cluster.lookups()?;
+        let at_change = cluster.cache_lookups()?;
         let began = Instant::now();
         let lost = lose(&cluster, groups.as_ref(), change, &writer, sextant)?;
         std::thread::sleep(GONE);
@@ -169,10 +169,10 @@ fn series(args: &BenchArgs, sextant: &Path, change: Change, rounds: u32) -> Resu
             std::thread::sleep(LOOK);
         }
         drop(lost);
-        let next = cluster.settled(LIMIT)?;
+        let next = cluster.wait_for_writer(LIMIT)?;
         let gap = load.longest_gap(began).as_secs_f64() * 1e3;
-        series.found[0] += found_between(&at_first, &at_change);
-        series.found[1] += found_between(&at_change, &cluster.lookups()?);
+        series.found[0] += cache_hit_ratio(&at_first, &at_change);
+        series.found[1] += cache_hit_ratio(&at_change, &cluster.cache_lookups()?);
         series.others += usize::from(next.name != writer.name);
         series.gaps.push(gap);
         eprintln!(
@@ -192,7 +192,7 @@ fn series(args: &BenchArgs, sextant: &Path, change: Change, rounds: u32) -> Resu
 /// Injects the fault `change` into the writer. The engine can return once the returned guard is dropped.
 fn lose(
     cluster: &SextantCluster,
-    groups: Option<&Groups>,
+    groups: Option<&Cgroups>,
     change: Change,
     writer: &Engine,
     sextant: &Path,
@@ -218,7 +218,7 @@ enum Lost {
     Paused(u32),
     /// The engine is isolated from the network while this value lives.
     Cut {
-        _silence: Silence,
+        _silence: NetworkIsolation,
     },
 }
 

@@ -5,7 +5,7 @@ mod sextant;
 
 pub use postgres::{Postgres, Replication};
 pub use sextant::SextantCluster;
-pub(crate) use sextant::{Engine, EngineBeside, found_between};
+pub(crate) use sextant::{Engine, ExtraEngine, cache_hit_ratio};
 
 use std::process::Command;
 use std::time::Instant;

@@ -250,7 +250,7 @@ impl Crash for Postgres {
         // Some processes may already have exited, so ignore errors. The loop below waits for the rest.
         let _ = super::signal("-KILL", &pids);
         // A new server cannot start while any old process is still attached to the shared memory.
-        while pids.iter().any(|pid| process::of(*pid).is_some_and(|stat| stat.alive)) {
+        while pids.iter().any(|pid| process::read_stat(*pid).is_some_and(|stat| stat.alive)) {
             if at.elapsed() > GONE_LIMIT {
                 return Err(BenchError::Peer(format!("PostgreSQL did not exit within {GONE_LIMIT:?}")));
             }

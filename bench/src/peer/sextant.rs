@@ -56,14 +56,14 @@ pub(crate) struct Engine {
 
 /// An additional engine that serves another volume of the cluster. It is killed on drop.
 #[derive(Debug)]
-pub(crate) struct EngineBeside {
+pub(crate) struct ExtraEngine {
     process: Child,
     /// The engine's SQL port.
     port: u16,
     http: SocketAddr,
 }
 
-impl EngineBeside {
+impl ExtraEngine {
     pub(crate) fn pid(&self) -> u32 {
         self.process.id()
     }
@@ -86,7 +86,7 @@ impl EngineBeside {
     }
 }
 
-impl Drop for EngineBeside {
+impl Drop for ExtraEngine {
     fn drop(&mut self) {
         let _ = self.process.kill();
         let _ = self.process.wait();
@@ -95,7 +95,7 @@ impl Drop for EngineBeside {
 
 /// A process of a cluster that was killed.
 #[derive(Debug)]
-pub(crate) struct Killed {
+pub(crate) struct KilledProcess {
     /// The time of the kill.
     pub(crate) at: Instant,
     name: String,
@@ -139,7 +139,7 @@ impl SextantCluster {
     }
 
     /// Starts a cluster with `pages` pages per protection group.
-    pub(crate) fn with_groups_of(
+    pub(crate) fn with_pages_per_group(
         sextant: &Path,
         segments: Segments,
         pages: u64,
@@ -184,7 +184,7 @@ impl SextantCluster {
     }
 
     /// Sets the cluster's name in reports.
-    pub(crate) fn called(mut self, name: &'static str) -> SextantCluster {
+    pub(crate) fn with_name(mut self, name: &'static str) -> SextantCluster {
         self.name = name;
         self
     }
@@ -205,18 +205,18 @@ impl SextantCluster {
     }
 
     /// Starts an engine for another volume, on the ports reserved for the first replica.
-    pub(crate) fn engine_beside(&self, sextant: &Path, volume: &str) -> Result<EngineBeside, BenchError> {
-        self.engine_at([self.port + 1, self.port + 51], sextant, volume, &["--cache-list", ""])
+    pub(crate) fn start_extra_engine(&self, sextant: &Path, volume: &str) -> Result<ExtraEngine, BenchError> {
+        self.start_engine_on_ports([self.port + 1, self.port + 51], sextant, volume, &["--cache-list", ""])
     }
 
     /// Starts an engine for `volume` on the given SQL and HTTP ports, with extra command-line `options`.
-    pub(crate) fn engine_at(
+    pub(crate) fn start_engine_on_ports(
         &self,
         [port, http]: [u16; 2],
         sextant: &Path,
         volume: &str,
         options: &[&str],
-    ) -> Result<EngineBeside, BenchError> {
+    ) -> Result<ExtraEngine, BenchError> {
         let at = |port: u16| format!("127.0.0.1:{port}");
         let mut command = Command::new(sextant);
         command.args(["engine", "--volume", volume, "--instance", volume]).args(options);
@@ -226,7 +226,7 @@ impl SextantCluster {
         }
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         let process = command.spawn().map_err(BenchError::io("cannot start an engine"))?;
-        Ok(EngineBeside { process, port, http: ([127, 0, 0, 1], http).into() })
+        Ok(ExtraEngine { process, port, http: ([127, 0, 0, 1], http).into() })
     }
 
     fn engine(&self) -> Result<Member, BenchError> {
@@ -270,7 +270,7 @@ impl SextantCluster {
     }
 
     /// Waits until there is exactly one writer and all other engines are replicas. Returns the writer.
-    pub(crate) fn settled(&self, limit: Duration) -> Result<Engine, BenchError> {
+    pub(crate) fn wait_for_writer(&self, limit: Duration) -> Result<Engine, BenchError> {
         let started = Instant::now();
         while started.elapsed() < limit {
             let engines = self.members()?.into_iter().filter(|member| member.role == ENGINE);
@@ -290,27 +290,31 @@ impl SextantCluster {
     }
 
     /// Returns the page cache hit and miss counters of each reachable engine, by engine name.
-    pub(crate) fn lookups(&self) -> Result<BTreeMap<String, Lookups>, BenchError> {
+    pub(crate) fn cache_lookups(&self) -> Result<BTreeMap<String, CacheLookups>, BenchError> {
         let engines = self.members()?.into_iter().filter(|member| member.role == ENGINE);
         let of = |member: Member| {
             let metrics = get(member.http, "/metrics").ok()?;
             let count = |name| total(&metrics, name);
             let found = count("sextant_cache_hits_total");
-            Some((member.name, Lookups { found, missed: count("sextant_cache_misses_total") }))
+            Some((member.name, CacheLookups { found, missed: count("sextant_cache_misses_total") }))
         };
         Ok(engines.filter_map(of).collect())
     }
 
     /// Kills the first process that has `role`.
-    pub(crate) fn kill(&self, role: &str) -> Result<Killed, BenchError> {
+    pub(crate) fn kill(&self, role: &str) -> Result<KilledProcess, BenchError> {
         let member = self.members()?.into_iter().find(|member| member.role == role);
         let running = member.and_then(|member| Some((member.pid?, member.name)));
         let (pid, name) = running.ok_or_else(|| BenchError::Peer(format!("no {role} is running")))?;
-        Ok(Killed { at: super::signal("-KILL", &[pid])?, name, pid })
+        Ok(KilledProcess { at: super::signal("-KILL", &[pid])?, name, pid })
     }
 
     /// Waits until the replacement of a killed process reports that it is healthy, and returns that time.
-    pub(crate) fn wait_until_healthy(&self, killed: &Killed, limit: Duration) -> Result<Instant, BenchError> {
+    pub(crate) fn wait_until_healthy(
+        &self,
+        killed: &KilledProcess,
+        limit: Duration,
+    ) -> Result<Instant, BenchError> {
         while killed.at.elapsed() < limit {
             let member = self.members()?.into_iter().find(|member| member.name == killed.name);
             let successor = member.filter(|member| member.pid.is_some_and(|pid| pid != killed.pid));
@@ -391,17 +395,20 @@ impl Crash for SextantCluster {
 
 /// The page cache hit and miss counters of one engine.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Lookups {
+pub(crate) struct CacheLookups {
     found: f64,
     missed: f64,
 }
 
 /// Returns the cache hit ratio between two samples, for the engine with the most hits.
-pub(crate) fn found_between(before: &BTreeMap<String, Lookups>, after: &BTreeMap<String, Lookups>) -> f64 {
-    let since = |(name, now): (&String, &Lookups)| match before.get(name) {
+pub(crate) fn cache_hit_ratio(
+    before: &BTreeMap<String, CacheLookups>,
+    after: &BTreeMap<String, CacheLookups>,
+) -> f64 {
+    let since = |(name, now): (&String, &CacheLookups)| match before.get(name) {
         // A counter that went backwards means that the engine was restarted and counts from zero.
         Some(then) if then.found <= now.found && then.missed <= now.missed => {
-            Lookups { found: now.found - then.found, missed: now.missed - then.missed }
+            CacheLookups { found: now.found - then.found, missed: now.missed - then.missed }
         }
         _ => *now,
     };

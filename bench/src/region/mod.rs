@@ -45,13 +45,13 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     regions[1].until_follows()?;
     let took = began.elapsed().as_secs_f64();
     table.row(format!("scale {} copied, and the cluster for it started, in {took:.1} s", args.scale));
-    behind(args, &load, &regions, &mut table)?;
+    measure_lag(args, &load, &regions, &mut table)?;
     changes(args, &mut regions, &mut table)?;
     Ok(table)
 }
 
 /// Measures the time from a commit's acknowledgement until it is visible in the second region.
-fn behind(
+fn measure_lag(
     args: &BenchArgs,
     load: &Pgbench,
     regions: &[Region; 2],

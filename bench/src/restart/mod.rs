@@ -127,7 +127,7 @@ fn write(peer: &dyn Peer, clients: u32, mib: u32) -> Result<(Writers, f64), Benc
         if written >= f64::from(mib) {
             return Ok((writers, written));
         }
-        if !writers.run() || started.elapsed() > WRITE_LIMIT {
+        if !writers.is_running() || started.elapsed() > WRITE_LIMIT {
             writers.stopped()?;
             return Err(BenchError::Peer(format!("{mib} MiB of log took longer than {WRITE_LIMIT:?}")));
         }

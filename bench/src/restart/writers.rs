@@ -43,8 +43,8 @@ struct Shared {
 }
 
 impl Shared {
-    fn answered(&self) -> Answered {
-        Answered(self.answered.iter().map(|count| count.load(Ordering::Relaxed)).collect())
+    fn answered(&self) -> AcknowledgedCounts {
+        AcknowledgedCounts(self.answered.iter().map(|count| count.load(Ordering::Relaxed)).collect())
     }
 
     fn sum(&self) -> u64 {
@@ -53,7 +53,7 @@ impl Shared {
 }
 
 /// The number of acknowledged transactions per client when the workload ended.
-pub(super) struct Answered(Vec<u64>);
+pub(super) struct AcknowledgedCounts(Vec<u64>);
 
 impl Writers {
     /// Recreates the tables and starts the clients.
@@ -67,7 +67,7 @@ impl Writers {
     }
 
     /// Whether the clients are still running.
-    pub(super) fn run(&self) -> bool {
+    pub(super) fn is_running(&self) -> bool {
         !self.thread.is_finished()
     }
 
@@ -86,7 +86,7 @@ impl Writers {
     }
 
     /// Waits for the clients to exit after their server was killed, and returns their commit counts.
-    pub(super) fn crashed(self) -> Answered {
+    pub(super) fn crashed(self) -> AcknowledgedCounts {
         self.shared.stop.store(true, Ordering::Relaxed);
         // Ignore the clients' errors, which the kill caused.
         let _ = self.thread.join();
@@ -94,7 +94,7 @@ impl Writers {
     }
 
     /// Stops the clients and returns their commit counts. Fails if any client had an error.
-    pub(super) fn stopped(self) -> Result<Answered, BenchError> {
+    pub(super) fn stopped(self) -> Result<AcknowledgedCounts, BenchError> {
         self.shared.stop.store(true, Ordering::Relaxed);
         self.thread.join().map_err(|_| BenchError::Peer("the load's thread panicked".into()))??;
         Ok(self.shared.answered())
@@ -155,7 +155,7 @@ async fn client(target: Target, shared: Arc<Shared>, number: usize) -> Result<()
     Ok(())
 }
 
-impl Answered {
+impl AcknowledgedCounts {
     /// Checks each client's row count against its acknowledged commits.
     pub(super) fn verify(&self, target: &Target) -> Result<(), BenchError> {
         let counted = async {
@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn lost_commits_and_halves_of_transactions_are_found() {
-        let answered = Answered(vec![0, 3]);
+        let answered = AcknowledgedCounts(vec![0, 3]);
         assert_eq!(answered.wrong(&[0, 3 * INSERTS]), None);
         assert_eq!(answered.wrong(&[INSERTS, 4 * INSERTS]), None);
         assert!(answered.wrong(&[0, 2 * INSERTS]).is_some_and(|what| what.contains("LOST")));

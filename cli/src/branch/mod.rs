@@ -19,18 +19,18 @@ use std::hash::{BuildHasher, Hasher, RandomState};
 use clap::Args;
 use serde::Serialize;
 use sextant_history::archive::ArchiveError;
-use sextant_history::list::{About, DocumentError};
-use sextant_history::retention::{Kept, PIN_TEXT, keep, pin, release};
+use sextant_history::list::{DocumentError, VolumeDescription};
+use sextant_history::retention::{PIN_TEXT, RetentionMark, keep, pin, release};
 use sextant_history::volume::VolumeHistoryError;
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{ClusterId, Copying, Lsn, Origin, VolumeId};
 use sextant_volume::past::{PointError, now_micros};
 
 use crate::archive_key::{ArchiveKeyError, ArchiveKeys};
-use crate::events::{second, time};
+use crate::events::{time, truncate_to_seconds};
 use crate::target::{Change, TargetError};
 use moment::Moment;
-use source::{Place, now};
+use source::{ArchiveLocation, now};
 
 /// Separates the volume name from the rewind time in the name of the volume that a rewind sets aside.
 const LEFT: &str = ".before-rewind-";
@@ -148,7 +148,7 @@ pub(crate) enum BranchError {
 
 impl From<PointError> for BranchError {
     fn from(error: PointError) -> BranchError {
-        let text = |at: u32| second(&time(u64::from(at) * 1000));
+        let text = |at: u32| truncate_to_seconds(&time(u64::from(at) * 1000));
         match error {
             PointError::History(VolumeHistoryError::NoSuchTime { first, last }) => {
                 BranchError::NoSuchTime { first: text(first), last: text(last) }
@@ -160,7 +160,7 @@ impl From<PointError> for BranchError {
 
 /// Output that describes the new volume, also in a dry run.
 #[derive(Debug, Serialize)]
-struct Made {
+struct BranchOutput {
     /// Name of the new volume, or of the rewound volume.
     volume: String,
     /// ID of the new volume; `None` in a dry run.
@@ -181,15 +181,15 @@ struct Made {
 }
 
 impl How {
-    pub(crate) async fn place(&self) -> Result<Place, BranchError> {
+    pub(crate) async fn place(&self) -> Result<ArchiveLocation, BranchError> {
         self.place_or(None).await
     }
 
-    async fn place_or(&self, fallback: Option<String>) -> Result<Place, BranchError> {
+    async fn place_or(&self, fallback: Option<String>) -> Result<ArchiveLocation, BranchError> {
         let named = self.archive.clone().or_else(|| self.change.ask.target.archive());
         let address = named.or(fallback).ok_or(BranchError::NoArchive)?;
         self.keys.start_for(&address).await?;
-        Ok(Place::open(&address)?)
+        Ok(ArchiveLocation::open(&address)?)
     }
 
     pub(crate) fn client(&self) -> Result<MetaClient, BranchError> {
@@ -199,10 +199,10 @@ impl How {
     /// Finds the starting point in a volume of this cluster at time `at`, by default now.
     pub(crate) async fn point_of(
         &self,
-        place: &Place,
+        place: &ArchiveLocation,
         volume: &str,
         at: Option<Moment>,
-    ) -> Result<Begin, BranchError> {
+    ) -> Result<BranchPoint, BranchError> {
         let at = moment::resolve(at).await?;
         let view = self.client()?.cluster().await?;
         place.of_live(&view, source::find(&view, volume)?, at).await
@@ -210,17 +210,17 @@ impl How {
 }
 
 /// The point in a source volume's history at which a new volume starts.
-pub(crate) struct Begin {
+pub(crate) struct BranchPoint {
     /// The archive that contains the point.
-    pub(crate) place: Place,
+    pub(crate) place: ArchiveLocation,
     /// The volume whose log contains the point.
-    pub(crate) of: (ClusterId, VolumeId),
+    pub(crate) source: (ClusterId, VolumeId),
     /// The name under which the source volume was found.
     pub(crate) name: String,
-    pub(crate) about: About,
+    pub(crate) about: VolumeDescription,
     pub(crate) point: Lsn,
     /// The requested time, as Unix time in microseconds.
-    pub(crate) asked: Option<u64>,
+    pub(crate) requested_time: Option<u64>,
     /// A time at which the volume had exactly the data of this point.
     pub(crate) time: Option<u64>,
     /// Whether the point is the current state of a running volume.
@@ -229,19 +229,19 @@ pub(crate) struct Begin {
     pub(crate) is_encrypted: bool,
 }
 
-impl Begin {
-    fn made(&self, volume: &str, id: Option<VolumeId>) -> Made {
+impl BranchPoint {
+    fn made(&self, volume: &str, id: Option<VolumeId>) -> BranchOutput {
         let (at, is_present) = (self.time.map(moment::text), self.is_present);
-        if self.asked.is_some() && self.asked != self.time {
+        if self.requested_time.is_some() && self.requested_time != self.time {
             eprintln!(
                 "sextant: the archive's log of \"{}\" ends before the time that was asked for, or the volume did not exist yet. Commits \
                  after the time that is printed, if there were any, are not in the new volume",
                 self.name
             );
         }
-        let ((from_cluster, from_id), from) = (self.of, self.name.clone());
+        let ((from_cluster, from_id), from) = (self.source, self.name.clone());
         let (lsn, archive) = (self.point, self.place.address.clone());
-        Made {
+        BranchOutput {
             volume: volume.to_owned(),
             id,
             from,
@@ -256,8 +256,9 @@ impl Begin {
     }
 
     /// Protects the point from expiry in the archive, recording `why` as the reason.
-    pub(crate) async fn keep(&self, why: &str) -> Result<Kept, ArchiveError> {
-        keep(&self.place.archive, self.of, self.point, RandomState::new().build_hasher().finish(), why).await
+    pub(crate) async fn keep(&self, why: &str) -> Result<RetentionMark, ArchiveError> {
+        keep(&self.place.archive, self.source, self.point, RandomState::new().build_hasher().finish(), why)
+            .await
     }
 
     /// Creates the volume and returns it with an updated view of the cluster.
@@ -269,7 +270,7 @@ impl Begin {
     ) -> Result<(VolumeInfo, ClusterView), BranchError> {
         // The pin is named after the volume's ID, which is not known yet. A temporary mark protects the point until then.
         let kept = self.keep(&format!("{PIN_TEXT}{name}\"")).await?;
-        let ((cluster, volume), archive) = (self.of, &self.place.archive);
+        let ((cluster, volume), archive) = (self.source, &self.place.archive);
         let origin =
             Origin { archive: self.place.address.clone(), cluster, volume, lsn: self.point, copying };
         let shape = (self.about.geometry, self.about.segments, self.is_encrypted);
@@ -312,7 +313,7 @@ pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
     if !how.change.dry_run {
         let (made, view) = begin.make(&client, &to, Copying::All).await?;
         // The new volume is not archived in another cluster's archive, so record its name only in this cluster's.
-        if begin.of.0 == view.cluster {
+        if begin.source.0 == view.cluster {
             place.record_name(&view, &to, now_micros()).await;
         }
         id = Some(made.id);
@@ -349,7 +350,7 @@ pub(crate) async fn rewind(rewind: Rewind) -> Result<(), BranchError> {
             Some(branch.id)
         }
     };
-    Ok(how.change.ask.output.print(&Made { left: Some(left), ..begin.made(&name, id) })?)
+    Ok(how.change.ask.output.print(&BranchOutput { left: Some(left), ..begin.made(&name, id) })?)
 }
 
 /// Swaps the volume with the one that its last rewind set aside.
@@ -394,7 +395,7 @@ async fn undo(
 /// Gives `name` to the volume `other`, fences the writer of the previous volume, and records both names in the archive.
 async fn replace(
     client: &MetaClient,
-    place: Option<&Place>,
+    place: Option<&ArchiveLocation>,
     name: &str,
     other: &str,
 ) -> Result<(), BranchError> {
@@ -440,9 +441,9 @@ impl Display for Undone {
     }
 }
 
-impl Display for Made {
+impl Display for BranchOutput {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let Made { volume, id, from, lsn, at, left, is_present, .. } = self;
+        let BranchOutput { volume, id, from, lsn, at, left, is_present, .. } = self;
         let would = if id.is_none() { "would begin" } else { "begins" };
         let when = match at {
             Some(at) => format!("was at {at} UTC"),

@@ -66,11 +66,11 @@ fn has_short_offset(text: &str) -> bool {
 
 /// Parses `90s`, `10m`, `2h` or `3d`, with or without ` ago`, into seconds.
 fn ago(text: &str) -> Option<u32> {
-    span(text.strip_suffix("ago").unwrap_or(text).trim_end())
+    parse_duration_seconds(text.strip_suffix("ago").unwrap_or(text).trim_end())
 }
 
 /// Parses `90s`, `10m`, `2h` or `3d` into seconds.
-pub(crate) fn span(text: &str) -> Option<u32> {
+pub(crate) fn parse_duration_seconds(text: &str) -> Option<u32> {
     let unit = match text.chars().last()? {
         's' => 1,
         'm' => 60,

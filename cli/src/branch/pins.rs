@@ -2,7 +2,7 @@
 
 use sextant_history::archive;
 use sextant_history::catalog::read_entry;
-use sextant_history::retention::{kept, unpin};
+use sextant_history::retention::{retention_marks, unpin};
 use sextant_meta::{ClusterView, VolumeInfo};
 
 use super::BranchError;
@@ -21,7 +21,7 @@ pub(crate) async fn release(
     let (mut branch, mut name) = ((view.cluster, dropped.id), Some(&dropped.name[..]));
     loop {
         let (archive, of) = (archive::open(&origin.archive)?, (origin.cluster, origin.volume));
-        if !kept(&archive, branch).await?.is_empty() {
+        if !retention_marks(&archive, branch).await?.is_empty() {
             return Ok(());
         }
         let about = read_entry(&archive, of).await?.map(|entry| entry.about);

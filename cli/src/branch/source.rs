@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use sextant_history::archive::{self, Archive, ArchiveError, EncryptedArchive};
 use sextant_history::catalog::{Catalog, Unresolved, parse_id, read_entry};
-use sextant_history::list::{ABOUT_FORMAT, About, Sighting, describe};
+use sextant_history::list::{ABOUT_FORMAT, DescriptionTimestamp, VolumeDescription, describe};
 use sextant_history::run::MICROS;
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::ClusterId;
 use sextant_volume::past::{Live, Located, PointError, locate, locate_live, now_micros};
 
-use super::{Begin, BranchError};
+use super::{BranchError, BranchPoint};
 use crate::caretaker;
 
 /// How long storage may take to fence a writer.
@@ -49,18 +49,18 @@ fn reporter() -> impl Fn(Duration, u64) {
 }
 
 /// An open archive and the address under which engines find it.
-pub(crate) struct Place {
+pub(crate) struct ArchiveLocation {
     pub(crate) archive: EncryptedArchive,
     pub(crate) address: String,
 }
 
-impl Place {
-    pub(crate) fn open(address: &str) -> Result<Place, ArchiveError> {
+impl ArchiveLocation {
+    pub(crate) fn open(address: &str) -> Result<ArchiveLocation, ArchiveError> {
         let archive = archive::open(address)?;
         // Make the path absolute, because other processes have different working directories.
         let folder = Path::new(address).canonicalize().ok().filter(|_| !address.contains("://"));
         let address = folder.as_deref().and_then(Path::to_str).unwrap_or(address).to_owned();
-        Ok(Place { archive, address })
+        Ok(ArchiveLocation { archive, address })
     }
 
     /// Finds the point in a running cluster's volume at time `at`, by default now.
@@ -69,9 +69,9 @@ impl Place {
         view: &ClusterView,
         volume: &VolumeInfo,
         at: Option<u64>,
-    ) -> Result<Begin, BranchError> {
+    ) -> Result<BranchPoint, BranchError> {
         let found = locate_live(&self.address, Live { view, progress: &reporter() }, volume, at).await?;
-        let mut begin = Place::begin(found, &volume.name, at).await?;
+        let mut begin = ArchiveLocation::begin(found, &volume.name, at).await?;
         begin.is_encrypted |= view.encryption.volumes.contains(&volume.id);
         Ok(begin)
     }
@@ -83,7 +83,7 @@ impl Place {
         (text, cluster): (&str, Option<ClusterId>),
         at: Option<u64>,
         view: &ClusterView,
-    ) -> Result<Begin, BranchError> {
+    ) -> Result<BranchPoint, BranchError> {
         let catalog = Catalog::read(&self.archive, cluster).await?;
         // If the archive has not yet recorded an exchange of names, avoid choosing the volume that was set aside.
         let live = view.volumes.iter().find(|volume| volume.name == text);
@@ -119,21 +119,21 @@ impl Place {
                 found => found,
             };
         let had_name = entry.names.iter().any(|naming| naming.name == text);
-        let begin = Place::begin(found?, if had_name { text } else { entry.name() }, at).await?;
-        Ok(Begin { is_present: false, ..begin })
+        let begin = ArchiveLocation::begin(found?, if had_name { text } else { entry.name() }, at).await?;
+        Ok(BranchPoint { is_present: false, ..begin })
     }
 
-    async fn begin(found: Located, name: &str, asked: Option<u64>) -> Result<Begin, BranchError> {
-        let place = Place::open(&found.archive)?;
+    async fn begin(found: Located, name: &str, asked: Option<u64>) -> Result<BranchPoint, BranchError> {
+        let place = ArchiveLocation::open(&found.archive)?;
         let is_encrypted = place.archive.protects(found.of).await?;
         let Located { of, about, lsn: point, time, .. } = found;
-        Ok(Begin {
+        Ok(BranchPoint {
             place,
-            of,
+            source: of,
             name: name.to_owned(),
             about,
             point,
-            asked,
+            requested_time: asked,
             time,
             is_present: asked.is_none(),
             is_encrypted,
@@ -154,9 +154,16 @@ impl Place {
             let window_h =
                 read_entry(&self.archive, of).await?.map_or(WINDOW_H, |entry| entry.about.window_h);
             let VolumeInfo { name, geometry, segments, origin, epoch, .. } = volume.clone();
-            let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h, origin };
+            let about =
+                VolumeDescription { format: ABOUT_FORMAT, name, geometry, segments, window_h, origin };
             Ok::<_, BranchError>(
-                describe(&self.archive, of, &about, Sighting { micros, epoch, is_new_name: true }).await?,
+                describe(
+                    &self.archive,
+                    of,
+                    &about,
+                    DescriptionTimestamp { micros, epoch, is_new_name: true },
+                )
+                .await?,
             )
         };
         if let Err(error) = record.await {

@@ -149,7 +149,7 @@ pub(crate) fn run(verb: Verb) -> Result<(), Box<dyn std::error::Error>> {
 }
 
 /// Returns the folder of one certificate shared by all local processes, creating or renewing it under `dir` if needed.
-pub(crate) fn of_machine(dir: &Path) -> Result<PathBuf, CertsError> {
+pub(crate) fn ensure_local_certificate(dir: &Path) -> Result<PathBuf, CertsError> {
     const NAME: &str = "all";
     let now = SystemTime::now();
     let lasts = |path: PathBuf| {
@@ -311,9 +311,9 @@ mod tests {
     #[test]
     fn a_machine_gets_its_certificate_once() {
         let dir = tempfile::tempdir().expect("a folder");
-        let made = of_machine(dir.path()).expect("made");
+        let made = ensure_local_certificate(dir.path()).expect("made");
         let read = || std::fs::read(made.join(inside::CERTIFICATE)).expect("there");
         let before = read();
-        assert_eq!((of_machine(dir.path()).expect("found"), read()), (made.clone(), before));
+        assert_eq!((ensure_local_certificate(dir.path()).expect("found"), read()), (made.clone(), before));
     }
 }

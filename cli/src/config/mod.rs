@@ -47,7 +47,7 @@ pub(crate) enum Verb {
     Set {
         /// The setting and its value
         #[arg(value_name = "KEY=VALUE")]
-        pair: set::Pair,
+        pair: set::SettingAssignment,
         /// Processes, as for `get`; `segments` means all storage nodes
         #[arg(value_name = "PROCESS", required = true)]
         processes: Vec<String>,
@@ -87,7 +87,7 @@ pub(crate) enum ConfigError {
 
 /// The settings reported by one process; the JSON output of `get`.
 #[derive(Debug, Serialize, Deserialize)]
-struct Told {
+struct ProcessSettings {
     #[serde(default)]
     process: String,
     role: String,
@@ -97,9 +97,9 @@ struct Told {
     settings: Vec<Setting>,
 }
 
-impl Display for Told {
+impl Display for ProcessSettings {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let Told { process, role, file, settings, .. } = self;
+        let ProcessSettings { process, role, file, settings, .. } = self;
         writeln!(f, "{process}: {role}, configuration file {}\n", or_dash(file.as_ref()))?;
         let mut table = Table::new(["KEY", "VALUE", "FROM"]);
         for Setting { key, value, source, live, .. } in settings {
@@ -140,10 +140,10 @@ struct Differences {
 }
 
 impl Differences {
-    fn find(told: Vec<Result<Told, ConfigError>>) -> Differences {
+    fn find(told: Vec<Result<ProcessSettings, ConfigError>>) -> Differences {
         let mut found = Differences { differences: Vec::new(), problems: Vec::new(), asked: told.len() };
         for told in told {
-            let Told { process, file_problem, settings, .. } = match told {
+            let ProcessSettings { process, file_problem, settings, .. } = match told {
                 Ok(told) => told,
                 Err(error) => {
                     found.problems.push(error.to_string());
@@ -241,14 +241,16 @@ impl Ask {
         self.http_token.clone().or_else(environment).filter(|token| !token.is_empty())
     }
 
-    async fn ask(&self, processes: Vec<(String, String)>) -> Vec<Result<Told, ConfigError>> {
+    async fn ask(&self, processes: Vec<(String, String)>) -> Vec<Result<ProcessSettings, ConfigError>> {
         let token = self.token();
         let mut asking = JoinSet::new();
         for (n, (process, address)) in processes.into_iter().enumerate() {
             let token = token.clone();
             asking.spawn(async move {
                 let answer = http_get::private(&address, "/config", token.as_deref(), PATIENCE).await;
-                let told = answer.and_then(understand).map(|told| Told { process: process.clone(), ..told });
+                let told = answer
+                    .and_then(understand)
+                    .map(|told| ProcessSettings { process: process.clone(), ..told });
                 (n, told.map_err(|reason| ConfigError::Silent { process, reason }))
             });
         }
@@ -258,7 +260,7 @@ impl Ask {
     }
 }
 
-fn understand(answer: serde_json::Value) -> Result<Told, String> {
+fn understand(answer: serde_json::Value) -> Result<ProcessSettings, String> {
     match answer["error"].as_str() {
         Some(refused) => Err(refused.to_owned()),
         None => serde_json::from_value(answer).map_err(|error| error.to_string()),
@@ -284,14 +286,14 @@ mod tests {
 
     use super::*;
 
-    fn told() -> Told {
+    fn told() -> ProcessSettings {
         let answer = json!({ "role": "engine", "file": "/etc/sextant/engine.toml", "file_problem": null, "settings": [
             { "key": "cache_bytes", "value": 100, "source": "file",
               "differs": { "file": 200, "why": "the file was changed" } },
             { "key": "hba_file", "value": null, "source": "default" },
             { "key": "tier", "value": "2", "source": "flag", "differs": { "file": null, "why": "a flag" } },
         ] });
-        Told { process: "engine-1".to_owned(), ..understand(answer).expect("understood") }
+        ProcessSettings { process: "engine-1".to_owned(), ..understand(answer).expect("understood") }
     }
 
     #[test]

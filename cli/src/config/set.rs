@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde_json::Value;
 use sextant_meta::{AuditClass, AuditRecord, MetaClient};
 use sextant_node::http_get;
-use sextant_node::live::Wish;
+use sextant_node::live::SettingChange;
 use tokio::task::JoinSet;
 
 use super::{Ask, ConfigError, PATIENCE, shown};
@@ -21,15 +21,15 @@ use crate::target::operator;
 
 /// `KEY=VALUE`.
 #[derive(Debug, Clone)]
-pub(crate) struct Pair(Wish);
+pub(crate) struct SettingAssignment(SettingChange);
 
-impl FromStr for Pair {
+impl FromStr for SettingAssignment {
     type Err = String;
 
-    fn from_str(text: &str) -> Result<Pair, String> {
+    fn from_str(text: &str) -> Result<SettingAssignment, String> {
         match text.split_once('=') {
             Some((key, value)) if !key.is_empty() => {
-                Ok(Pair(Wish { key: key.replace('-', "_"), value: value.to_owned() }))
+                Ok(SettingAssignment(SettingChange { key: key.replace('-', "_"), value: value.to_owned() }))
             }
             _ => Err(format!("\"{text}\" is not of the form KEY=VALUE, such as log=debug")),
         }
@@ -38,7 +38,7 @@ impl FromStr for Pair {
 
 /// The result of the change on one process.
 #[derive(Debug, PartialEq, Serialize)]
-struct Taken {
+struct SetResult {
     process: String,
     key: String,
     /// The new value; null if the process rejected it.
@@ -49,12 +49,12 @@ struct Taken {
 /// The JSON output.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
-struct Outcome(Vec<Taken>);
+struct Outcome(Vec<SetResult>);
 
 impl Display for Outcome {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let mut table = Table::new(["PROCESS", "KEY", "NOW", "PROBLEM"]);
-        for Taken { process, key, value, error } in &self.0 {
+        for SetResult { process, key, value, error } in &self.0 {
             table.row([process.clone(), key.clone(), shown(value), or_dash(error.as_ref())]);
         }
         write!(f, "{table}")?;
@@ -66,7 +66,11 @@ impl Display for Outcome {
 }
 
 /// Changes the setting on all given processes. Returns whether all accepted it.
-pub(super) async fn run(Pair(wish): Pair, processes: &[String], ask: &Ask) -> Result<bool, ConfigError> {
+pub(super) async fn run(
+    SettingAssignment(wish): SettingAssignment,
+    processes: &[String],
+    ask: &Ask,
+) -> Result<bool, ConfigError> {
     let found = ask.find(processes).await?;
     let (token, json) = (ask.token(), serde_json::to_value(&wish).unwrap_or_default());
     let mut asking = JoinSet::new();
@@ -78,7 +82,7 @@ pub(super) async fn run(Pair(wish): Pair, processes: &[String], ask: &Ask) -> Re
                 Ok(answer) => (answer["value"].clone(), answer["error"].as_str().map(str::to_owned)),
                 Err(error) => (Value::Null, Some(error)),
             };
-            (n, Taken { process, key, value, error })
+            (n, SetResult { process, key, value, error })
         });
     }
     let mut taken = asking.join_all().await;
@@ -90,10 +94,10 @@ pub(super) async fn run(Pair(wish): Pair, processes: &[String], ask: &Ask) -> Re
 }
 
 /// Records the change in the audit log.
-async fn note(wish: &Wish, outcome: &Outcome, ask: &Ask) {
+async fn note(wish: &SettingChange, outcome: &Outcome, ask: &Ask) {
     let Ok(addresses) = ask.ask.target.addresses() else { return };
     let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let record = |taken: &Taken| AuditRecord {
+    let record = |taken: &SetResult| AuditRecord {
         number: 0,
         id: RandomState::new().build_hasher().finish(),
         at_ms: u64::try_from(at.as_millis()).unwrap_or(u64::MAX),
@@ -120,10 +124,10 @@ mod tests {
 
     #[test]
     fn a_pair_is_read_and_the_outcome_says_how_long_it_lasts() {
-        let Pair(wish) = "copy-bytes-per-s=5=5".parse().expect("a pair");
+        let SettingAssignment(wish) = "copy-bytes-per-s=5=5".parse().expect("a pair");
         assert_eq!((wish.key.as_str(), wish.value.as_str()), ("copy_bytes_per_s", "5=5"));
-        assert!("=5".parse::<Pair>().is_err() && "log".parse::<Pair>().is_err());
-        let taken = |error: Option<&str>| Taken {
+        assert!("=5".parse::<SettingAssignment>().is_err() && "log".parse::<SettingAssignment>().is_err());
+        let taken = |error: Option<&str>| SetResult {
             process: "storage node 5".to_owned(),
             key: "log".to_owned(),
             value: if error.is_none() { "debug".into() } else { Value::Null },

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use tokio::process::Command;
 use tokio::sync::mpsc;
 
-use super::Wishes;
+use super::SupervisorOptions;
 use super::layout::{ChildSpec, Layout};
 
 /// Size in bytes above which a log is rotated when its process restarts. One old log is retained.
@@ -53,7 +53,7 @@ impl Child {
         &mut self,
         index: usize,
         layout: &Layout,
-        wishes: &Wishes,
+        wishes: &SupervisorOptions,
         exits: mpsc::Sender<Exited>,
     ) -> io::Result<()> {
         let log = open_log(&self.spec.log)?;

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 use super::DevError;
 use super::cluster_file::ClusterFile;
 use super::layout::Layout;
-use super::supervisor::{postgres_url, say};
+use super::supervisor::{postgres_url, print_line};
 
 /// Timeout for the cluster to accept SQL connections. Startup normally takes one or two seconds.
 const READY_PATIENCE: Duration = Duration::from_secs(60);
@@ -49,7 +49,7 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
                 format!("router: {writer} for clients that write, {reader} for those that read\n")
             });
             let url = postgres_url(layout);
-            say(&format!("ready: {url}\n{router}stop:  sextant dev stop --data {dir}"));
+            print_line(&format!("ready: {url}\n{router}stop:  sextant dev stop --data {dir}"));
             return Ok(());
         }
         sleep(LOOK_EVERY).await;
@@ -89,7 +89,7 @@ pub(crate) async fn stop(dir: &Path) -> Result<(), DevError> {
     let file = ClusterFile::read(dir)?;
     let pid = file.and_then(|file| file.supervisor_pid).filter(|pid| *pid > 1 && is_running(dir));
     let Some((pid, target)) = pid.and_then(|pid| Some((pid, libc::pid_t::try_from(pid).ok()?))) else {
-        say(&format!("no cluster runs in {}", dir.display()));
+        print_line(&format!("no cluster runs in {}", dir.display()));
         return Ok(());
     };
     // SAFETY: kill touches no memory. The folder's lock is held, so the process named in it is the supervisor.
@@ -101,7 +101,7 @@ pub(crate) async fn stop(dir: &Path) -> Result<(), DevError> {
         }
         sleep(LOOK_EVERY).await;
     }
-    say("stopped");
+    print_line("stopped");
     Ok(())
 }
 

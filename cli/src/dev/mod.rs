@@ -34,7 +34,7 @@ mod supervisor;
 
 use crate::archive_key;
 use crate::certs::{self, CertsError};
-use crate::instance::autoscale::wish::{Wish, WishError};
+use crate::instance::autoscale::wish::{AutoscalePolicy, PolicyFileError};
 use crate::logs::Logs;
 use cluster_file::ClusterFile;
 pub(crate) use detach::is_running;
@@ -122,7 +122,7 @@ enum Verb {
 
 /// Options of the supervisor.
 #[derive(Debug)]
-struct Wishes {
+struct SupervisorOptions {
     /// Whether to restart processes that exit.
     restart: bool,
     /// Whether replicas are autoscaled.
@@ -135,7 +135,7 @@ struct Wishes {
     log_format: Option<Format>,
 }
 
-impl Wishes {
+impl SupervisorOptions {
     /// Returns the logging flags to pass to a child process.
     fn log_arguments(&self) -> impl Iterator<Item = &str> {
         let format = self.log_format.map(Format::name);
@@ -176,7 +176,7 @@ pub(crate) enum DevError {
     #[error("--replica-load is for replicas that come and go: give --replicas MIN..MAX, such as 1..4")]
     LoadOfFixed,
     #[error(transparent)]
-    Autoscale(#[from] WishError),
+    Autoscale(#[from] PolicyFileError),
     #[error("the certificate of the cluster: {0}")]
     Tls(#[from] TlsError),
     #[error(transparent)]
@@ -199,7 +199,7 @@ pub(crate) enum DevError {
 
 impl DevError {
     /// Whether this is a usage error, which retrying cannot fix.
-    pub(crate) fn is_wrong_use(&self) -> bool {
+    pub(crate) fn is_usage_error(&self) -> bool {
         matches!(
             self,
             DevError::BasePort { .. }
@@ -225,7 +225,8 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
     let dir = absolute(&start.data)?;
     let kept = ClusterFile::read(&dir)?;
     let is_new = kept.is_none();
-    let by_load = replicas::by_load(start.replicas, start.replica_load, || Wish::read(&dir))?;
+    let by_load =
+        replicas::autoscale_policy(start.replicas, start.replica_load, || AutoscalePolicy::read(&dir))?;
     if by_load.is_some() && start.pause_after_s.is_some() {
         return Err(DevError::RestsByLoad);
     }
@@ -237,7 +238,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
         key::make(path)?;
     }
     if start.tls {
-        layout.tls_dir = Some(certs::of_machine(&dir.join("certs"))?);
+        layout.tls_dir = Some(certs::ensure_local_certificate(&dir.join("certs"))?);
     }
     let follow = match &start.follow {
         Some(other) if absolute(other)? == dir => return Err(DevError::FollowsItself { dir }),
@@ -253,9 +254,9 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
     // The supervisor polls the autoscaling file from now on.
     match &by_load {
         Some(wish) => wish.write(&dir)?,
-        None => _ = Wish::remove(&dir)?,
+        None => _ = AutoscalePolicy::remove(&dir)?,
     }
-    let wishes = Wishes {
+    let wishes = SupervisorOptions {
         restart: !start.no_restart,
         by_load: by_load.is_some(),
         follow,
@@ -275,7 +276,7 @@ fn layout(
     dir: &Path,
     kept: Option<ClusterFile>,
     start: &Start,
-    by_load: Option<&Wish>,
+    by_load: Option<&AutoscalePolicy>,
 ) -> Result<Layout, DevError> {
     let kept = kept.as_ref();
     let segments = agreed(kept.map(|file| file.segments), start.segments)

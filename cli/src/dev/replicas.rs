@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use super::DevError;
 use super::layout::REPLICAS_MAX;
-use crate::instance::autoscale::wish::{Wish, WishError};
+use crate::instance::autoscale::wish::{AutoscalePolicy, PolicyFileError};
 
 /// The value of `--replicas`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,11 +32,11 @@ impl FromStr for Replicas {
 }
 
 /// Returns the autoscaling policy from the options and the stored policy (`before`), or `None` if autoscaling is off.
-pub(super) fn by_load(
+pub(super) fn autoscale_policy(
     replicas: Option<Replicas>,
     load: Option<u8>,
-    before: impl FnOnce() -> Result<Option<Wish>, WishError>,
-) -> Result<Option<Wish>, DevError> {
+    before: impl FnOnce() -> Result<Option<AutoscalePolicy>, PolicyFileError>,
+) -> Result<Option<AutoscalePolicy>, DevError> {
     match replicas {
         None => Ok(before()?),
         Some(Replicas::Always(_)) if load.is_some() => Err(DevError::LoadOfFixed),
@@ -44,7 +44,12 @@ pub(super) fn by_load(
         Some(Replicas::Between { min, max }) => {
             // An unreadable policy file is replaced.
             let before = before().ok().flatten().unwrap_or_default();
-            Ok(Some(Wish { min, max, load_percent: load.unwrap_or(Wish::default().load_percent), ..before }))
+            Ok(Some(AutoscalePolicy {
+                min,
+                max,
+                load_percent: load.unwrap_or(AutoscalePolicy::default().load_percent),
+                ..before
+            }))
         }
     }
 }
@@ -65,10 +70,12 @@ mod tests {
 
     #[test]
     fn a_number_ends_what_load_decided_and_nothing_leaves_it() {
-        let before = || Ok(Some(Wish { min: 1, max: 3, down_after_s: 9, ..Wish::default() }));
+        let before =
+            || Ok(Some(AutoscalePolicy { min: 1, max: 3, down_after_s: 9, ..AutoscalePolicy::default() }));
         let by_load = |text: Option<&str>, load| {
             let replicas = text.map(|text| text.parse().expect("valid"));
-            super::by_load(replicas, load, before).map(|wish| wish.map(|wish| (wish.max, wish.load_percent)))
+            super::autoscale_policy(replicas, load, before)
+                .map(|wish| wish.map(|wish| (wish.max, wish.load_percent)))
         };
         assert_eq!(by_load(None, None).expect("kept"), Some((3, 60)));
         assert_eq!(by_load(Some("2"), None).expect("a number"), None);

@@ -17,9 +17,9 @@ use tokio::time::{sleep, timeout};
 use super::child::{Child, Exited, last_line};
 use super::cluster_file::{self, ClusterFile};
 use super::layout::{Layout, Role};
-use super::{DevError, Wishes, scrape};
+use super::{DevError, SupervisorOptions, scrape};
 use crate::region;
-use scaling::{Looked, Scaling};
+use scaling::{PollResult, Scaling};
 
 mod scaling;
 
@@ -41,7 +41,7 @@ enum Event {
     Follows,
     Ready,
     /// The result of an autoscaling poll.
-    Looked(Looked),
+    Looked(PollResult),
     /// The grace period of a stopping process (index, pid) has expired.
     Kill(usize, u32),
 }
@@ -50,7 +50,7 @@ struct Supervisor<'a> {
     dir: &'a Path,
     layout: Layout,
     children: Vec<Child>,
-    wishes: Wishes,
+    wishes: SupervisorOptions,
     ready: bool,
     /// The replicas were started.
     has_replicas: bool,
@@ -62,7 +62,12 @@ struct Supervisor<'a> {
 }
 
 /// Runs the cluster until SIGINT or SIGTERM. `lock` keeps other supervisors out of `dir`.
-pub(crate) async fn run(dir: &Path, layout: Layout, wishes: Wishes, lock: DataDir) -> Result<(), DevError> {
+pub(crate) async fn run(
+    dir: &Path,
+    layout: Layout,
+    wishes: SupervisorOptions,
+    lock: DataDir,
+) -> Result<(), DevError> {
     for made in [Some(&dir.join("logs")), layout.archive.as_ref()].into_iter().flatten() {
         let io = |source| DevError::Io { what: "create", path: made.clone(), source };
         std::fs::create_dir_all(made).map_err(io)?;
@@ -101,7 +106,7 @@ pub(crate) async fn run(dir: &Path, layout: Layout, wishes: Wishes, lock: DataDi
         },
         Err(error) => Err(error),
     };
-    say("stopping: engine, then storage, then metadata");
+    print_line("stopping: engine, then storage, then metadata");
     tokio::select! {
         () = supervisor.stop_all(&mut exited) => {}
         // A second signal kills at once: no acknowledged commit needs a clean stop.
@@ -109,7 +114,7 @@ pub(crate) async fn run(dir: &Path, layout: Layout, wishes: Wishes, lock: DataDi
     }
     let written = supervisor.write_file(None);
     drop(lock);
-    say("stopped");
+    print_line("stopped");
     outcome.and(written)
 }
 
@@ -140,7 +145,7 @@ impl Supervisor<'_> {
             while let Err(error) = region::begin(&client, &other, encrypted).await {
                 let why = error.to_string();
                 if why != said {
-                    say(&format!("the volume does not follow {} yet: {why}", other.display()));
+                    print_line(&format!("the volume does not follow {} yet: {why}", other.display()));
                     said = why;
                 }
                 sleep(FOLLOW_EVERY).await;
@@ -154,7 +159,7 @@ impl Supervisor<'_> {
             std::thread::Builder::new().name("follow".to_owned()).spawn(move || runtime.block_on(follow()))
         });
         if let Err(error) = began {
-            say(&format!("the volume cannot follow: no thread for it: {error}"));
+            print_line(&format!("the volume cannot follow: no thread for it: {error}"));
         }
     }
 
@@ -197,13 +202,13 @@ impl Supervisor<'_> {
                 self.ready = self.children.iter().any(|c| c.spec.role == Role::Engine && c.pid.is_some());
                 if self.ready {
                     self.start_replicas();
-                    say(&format!("ready after {:.1} s", self.began.elapsed().as_secs_f64()));
+                    print_line(&format!("ready after {:.1} s", self.began.elapsed().as_secs_f64()));
                 }
             }
         }
         // A failure to write `cluster.json`, such as a full disk, must not stop the cluster.
         if let Err(error) = self.changed() {
-            say(&error.to_string());
+            print_line(&error.to_string());
         }
     }
 
@@ -229,11 +234,11 @@ impl Supervisor<'_> {
             true => format!("starting it again in {} ms", pause.as_millis()),
             false => "leaving it so".to_owned(),
         };
-        say(&format!("{} {how}; {next}", child.spec.name));
+        print_line(&format!("{} {how}; {next}", child.spec.name));
         if status.is_ok_and(|status| status.signal().is_none())
             && let Some(line) = last_line(&child.spec.log)
         {
-            say(&format!("  its last words: {line}"));
+            print_line(&format!("  its last words: {line}"));
         }
         if self.wishes.restart {
             self.restart_after(index, pause);
@@ -242,7 +247,7 @@ impl Supervisor<'_> {
 
     fn start_or_later(&mut self, index: usize) {
         if let Err(error) = self.start(index) {
-            say(&error.to_string());
+            print_line(&error.to_string());
             let pause = self.children[index].ended();
             self.restart_after(index, pause);
         }
@@ -272,7 +277,7 @@ impl Supervisor<'_> {
         let (events, sql) = (self.events.clone(), self.layout.sql());
         let watch = tokio::spawn(async move {
             while !events.is_closed() {
-                if sql_port::ask(sql, Duration::from_secs(1)).await.is_ok() {
+                if sql_port::probe(sql, Duration::from_secs(1)).await.is_ok() {
                     // A closed channel: the supervisor is stopping.
                     let _ = events.send(Event::Ready).await;
                     return;
@@ -297,7 +302,7 @@ impl Supervisor<'_> {
             if timeout(STOP_PATIENCE, self.all_ended(role, exited)).await.is_err() {
                 for child in self.children.iter().filter(|child| child.spec.role == role) {
                     if child.pid.is_some() {
-                        say(&format!("{} did not stop in time; killing it", child.spec.name));
+                        print_line(&format!("{} did not stop in time; killing it", child.spec.name));
                     }
                     child.signal(libc::SIGKILL);
                 }
@@ -307,7 +312,7 @@ impl Supervisor<'_> {
     }
 
     async fn kill_all(&mut self, exited: &mut mpsc::Receiver<Exited>) {
-        say("killing all");
+        print_line("killing all");
         self.children.iter().for_each(|child| child.signal(libc::SIGKILL));
         for role in [Role::Router, Role::Engine, Role::Segment, Role::Meta] {
             self.all_ended(role, exited).await;
@@ -375,7 +380,7 @@ impl Supervisor<'_> {
                 reader.port()
             )
         });
-        say(&format!(
+        print_line(&format!(
             "Sextant: 3 metadata processes, {} storage nodes in 3 zones, 1 writer{}\n  \
              psql   psql -h 127.0.0.1 -p {port} -U postgres postgres\n  \
              url    {}\n  \
@@ -407,7 +412,7 @@ pub(crate) fn postgres_url(layout: &Layout) -> String {
 }
 
 /// Prints a line, ignoring errors so that a closed stdout does not stop the cluster.
-pub(crate) fn say(line: &str) {
+pub(crate) fn print_line(line: &str) {
     let _ = writeln!(std::io::stdout(), "{line}");
 }
 

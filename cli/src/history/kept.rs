@@ -5,8 +5,8 @@ use std::fmt::{self, Display, Formatter};
 use clap::Args;
 use serde::Serialize;
 use sextant_history::archive::EncryptedArchive;
-use sextant_history::list::{About, newest};
-use sextant_history::retention::{self, Kept, PIN_TEXT};
+use sextant_history::list::{VolumeDescription, newest};
+use sextant_history::retention::{self, PIN_TEXT, RetentionMark};
 use sextant_history::survey::volumes;
 use sextant_redo::{ClusterId, Lsn, VolumeId};
 
@@ -49,7 +49,7 @@ struct Point {
     lsn: Lsn,
     name: String,
     #[serde(skip)]
-    mark: Option<Kept>,
+    mark: Option<RetentionMark>,
 }
 
 #[derive(Debug, Serialize)]
@@ -64,7 +64,7 @@ pub(super) async fn keep(Keep { volume, name, at, how }: &Keep) -> Result<(), Hi
     }
     let begin = how.point_of(&place, volume, *at).await?;
     let mark = if how.change.dry_run { None } else { Some(begin.keep(name).await?) };
-    let ((cluster, id), lsn) = (begin.of, begin.point);
+    let ((cluster, id), lsn) = (begin.source, begin.point);
     let point = Point { volume: volume.clone(), id, cluster, lsn, name: name.clone(), mark };
     Ok(how.change.ask.output.print(&Points(vec![point]))?)
 }
@@ -96,9 +96,9 @@ pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<
 async fn points(archive: &EncryptedArchive) -> Result<Vec<Point>, HistoryError> {
     let mut points = Vec::new();
     for (cluster, id) in volumes(archive).await? {
-        let about = newest::<About>(archive, &(cluster, id)).await?;
+        let about = newest::<VolumeDescription>(archive, &(cluster, id)).await?;
         let volume = about.map_or_else(|| id.to_string(), |about| about.document.name);
-        for mark in retention::kept(archive, (cluster, id)).await? {
+        for mark in retention::retention_marks(archive, (cluster, id)).await? {
             let (volume, lsn, name) = (volume.clone(), mark.point, mark.why.clone());
             points.push(Point { volume, id, cluster, lsn, name, mark: Some(mark) });
         }

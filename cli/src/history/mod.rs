@@ -21,7 +21,7 @@ use crate::archive_key::{ArchiveKeyError, ArchiveKeys};
 use crate::branch::BranchError;
 use crate::branch::source::now;
 use crate::dev::DEFAULT_DATA;
-use crate::events::{second, time};
+use crate::events::{time, truncate_to_seconds};
 use crate::table::{Table, bytes, or_dash};
 use crate::target::Output;
 use volumes::Summary;
@@ -210,7 +210,7 @@ impl Checked {
 
 /// Formats Unix time in seconds, or `-` if unknown.
 fn at(unix: Option<u32>) -> String {
-    or_dash(unix.map(|unix| second(&time(u64::from(unix) * 1000))))
+    or_dash(unix.map(|unix| truncate_to_seconds(&time(u64::from(unix) * 1000))))
 }
 
 impl Display for Status {

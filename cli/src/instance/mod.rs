@@ -83,8 +83,8 @@ pub(crate) enum InstanceError {
 
 impl InstanceError {
     /// Whether this is a usage error, which retrying cannot fix.
-    pub(crate) fn is_wrong_use(&self) -> bool {
-        matches!(self, InstanceError::Autoscale(error) if error.is_wrong_use())
+    pub(crate) fn is_usage_error(&self) -> bool {
+        matches!(self, InstanceError::Autoscale(error) if error.is_usage_error())
     }
 }
 

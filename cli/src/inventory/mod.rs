@@ -53,7 +53,7 @@ pub(crate) async fn nodes(ask: Ask) -> Result<(), StatusError> {
 /// `sextant instance list`.
 pub(crate) async fn instances(ask: Ask) -> Result<(), StatusError> {
     let report = ask.report().await?;
-    let standbys = collect::ask_standbys(&report.standbys).await;
+    let standbys = collect::fetch_standby_health(&report.standbys).await;
     ask.print(Instance::all(&report, &standbys), instances::table)
 }
 

@@ -1,6 +1,6 @@
 //! Volumes as a table.
 
-use crate::status::report::{Pg, Volume};
+use crate::status::report::{PgStatus, Volume};
 use crate::table::{Table, or_dash};
 
 pub(super) fn table(volumes: &[Volume]) -> Table {
@@ -38,8 +38,8 @@ fn state(volume: &Volume) -> String {
     if volume.writer.as_ref().is_some_and(|writer| !writer.alive) {
         return "NO SQL: its engine is silent".to_owned();
     }
-    let worst = volume.pgs.iter().min_by_key(|pg: &&Pg| (pg.recoverable, pg.writable, pg.takes_log()));
-    worst.map_or("no protection group", Pg::verdict).to_owned()
+    let worst = volume.pgs.iter().min_by_key(|pg: &&PgStatus| (pg.recoverable, pg.writable, pg.takes_log()));
+    worst.map_or("no protection group", PgStatus::verdict).to_owned()
 }
 
 #[cfg(test)]

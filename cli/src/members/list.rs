@@ -7,7 +7,7 @@ use serde::Serialize;
 use sextant_meta::{ClusterView, MetaClient, MetaMember};
 
 use super::MembersError;
-use crate::status::collect::LAPSED_MS;
+use crate::status::collect::UNRESPONSIVE_AFTER_MS;
 use crate::table::{Table, or_dash};
 use crate::target::Ask;
 
@@ -59,7 +59,7 @@ impl Group {
     fn of(view: &ClusterView) -> Group {
         let listed = |member: &MetaMember| {
             // An older leader does not report `silent_ms`.
-            let alive = member.silent_ms.is_none_or(|ms| ms < LAPSED_MS);
+            let alive = member.silent_ms.is_none_or(|ms| ms < UNRESPONSIVE_AFTER_MS);
             let role = match member {
                 MetaMember { joining: true, .. } => Role::Joining,
                 MetaMember { leaving: true, .. } => Role::Leaving,

@@ -15,7 +15,7 @@ use sextant_volume::quorum::MemberSet;
 
 use super::NodeError;
 use crate::status::collect;
-use crate::status::report::{Pg, Report, Segment, Volume};
+use crate::status::report::{PgStatus, Report, Segment, Volume};
 use crate::table::Table;
 use crate::target::Ask;
 
@@ -96,13 +96,13 @@ pub(super) async fn run(ask: CanStop) -> Result<bool, NodeError> {
 
 /// Prints and returns whether the given nodes, or the zone, can be stopped.
 pub(crate) async fn answer(ask: &Ask, nodes: &[u64], az: Option<AzId>) -> Result<bool, NodeError> {
-    let answer = self::ask(ask, nodes, az).await?;
+    let answer = self::evaluate_stop(ask, nodes, az).await?;
     ask.output.print(&answer)?;
     Ok(answer.can_stop)
 }
 
 /// Samples the cluster twice and evaluates the effect of the stop.
-pub(super) async fn ask(ask: &Ask, nodes: &[u64], az: Option<AzId>) -> Result<Answer, NodeError> {
+pub(super) async fn evaluate_stop(ask: &Ask, nodes: &[u64], az: Option<AzId>) -> Result<Answer, NodeError> {
     let meta = ask.target.addresses()?;
     let before = collect::collect(meta.clone()).await?;
     tokio::time::sleep(APART).await;
@@ -150,7 +150,7 @@ fn durable(report: &Report, volume: VolumeId, pg: PgId) -> Lsn {
     })
 }
 
-fn of_group(volume: &str, pg: &Pg, durable: Lsn, gone: &BTreeSet<NodeId>) -> Group {
+fn of_group(volume: &str, pg: &PgStatus, durable: Lsn, gone: &BTreeSet<NodeId>) -> Group {
     let is_ready = |copy: &Segment| copy.takes_log && copy.scl.is_some_and(|scl| scl >= durable);
     let stays = |copy: &Segment| is_ready(copy) && !gone.contains(&copy.node);
     let those = pg.segments.iter().enumerate().filter(|(_, copy)| stays(copy));

@@ -21,7 +21,7 @@ struct Plan {
     node: NodeId,
     az: AzId,
     state: State,
-    copies: Vec<Held>,
+    copies: Vec<DrainedCopy>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -37,7 +37,7 @@ enum State {
 
 /// One copy on the node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-struct Held {
+struct DrainedCopy {
     volume: String,
     #[serde(skip)]
     id: VolumeId,
@@ -54,7 +54,7 @@ impl Display for Plan {
         let stay = copies.iter().filter(|copy| copy.problem.is_some()).count();
         if !copies.is_empty() {
             let mut table = Table::new(["VOLUME", "GROUP", "TO NODE", "PROBLEM"]);
-            for Held { volume, pg, to, problem, .. } in copies {
+            for DrainedCopy { volume, pg, to, problem, .. } in copies {
                 table.row([volume.clone(), pg.to_string(), or_dash(*to), or_dash(problem.as_ref())]);
             }
             writeln!(f, "{table}")?;
@@ -119,10 +119,10 @@ async fn close(client: &MetaClient, node: NodeId) -> Result<(), NodeError> {
     }
 }
 
-fn copies_on(view: &ClusterView, node: NodeId) -> Vec<Held> {
+fn copies_on(view: &ClusterView, node: NodeId) -> Vec<DrainedCopy> {
     let has = |pg: &&PgInfo| pg.members.iter().any(|member| member.node == node);
     let of = |volume: &VolumeInfo| {
-        let copy = |pg: &PgInfo| Held {
+        let copy = |pg: &PgInfo| DrainedCopy {
             volume: volume.name.clone(),
             id: volume.id,
             pg: pg.pg,
@@ -134,7 +134,7 @@ fn copies_on(view: &ClusterView, node: NodeId) -> Vec<Held> {
     view.volumes.iter().flat_map(of).collect()
 }
 
-fn group_of<'a>(view: &'a ClusterView, copy: &Held) -> Option<&'a PgInfo> {
+fn group_of<'a>(view: &'a ClusterView, copy: &DrainedCopy) -> Option<&'a PgInfo> {
     let volume = view.volumes.iter().find(|volume| volume.id == copy.id)?;
     volume.pgs.iter().find(|pg| pg.pg == copy.pg)
 }
@@ -143,7 +143,7 @@ fn group_of<'a>(view: &'a ClusterView, copy: &Held) -> Option<&'a PgInfo> {
 async fn plan(
     client: &MetaClient,
     view: &ClusterView,
-    copy: &mut Held,
+    copy: &mut DrainedCopy,
     node: NodeId,
 ) -> Result<(), NodeError> {
     let Some(group) = group_of(view, copy) else { return Ok(()) };
@@ -171,14 +171,15 @@ fn stays(error: MetaError) -> Result<String, NodeError> {
 }
 
 /// Moves copies one at a time, including any that arrive meanwhile, until none can move.
-async fn give_away(client: &MetaClient, node: NodeId) -> Result<Vec<Held>, NodeError> {
-    let mut done: BTreeMap<(VolumeId, PgId), Held> = BTreeMap::new();
+async fn give_away(client: &MetaClient, node: NodeId) -> Result<Vec<DrainedCopy>, NodeError> {
+    let mut done: BTreeMap<(VolumeId, PgId), DrainedCopy> = BTreeMap::new();
     let mut stuck = BTreeSet::new();
     loop {
         let view = client.cluster().await?;
         let left = copies_on(&view, node);
         stuck.retain(|at| left.iter().any(|copy| (copy.id, copy.pg) == *at));
-        let next: Vec<Held> = left.into_iter().filter(|copy| !stuck.contains(&(copy.id, copy.pg))).collect();
+        let next: Vec<DrainedCopy> =
+            left.into_iter().filter(|copy| !stuck.contains(&(copy.id, copy.pg))).collect();
         if next.is_empty() {
             return Ok(done.into_values().collect());
         }
@@ -202,7 +203,7 @@ async fn give_away(client: &MetaClient, node: NodeId) -> Result<Vec<Held>, NodeE
 /// reason that it cannot move.
 async fn give_one(
     client: &MetaClient,
-    copy: &Held,
+    copy: &DrainedCopy,
     node: NodeId,
 ) -> Result<Result<Option<NodeId>, String>, NodeError> {
     loop {
@@ -213,7 +214,7 @@ async fn give_one(
         }
         if let Some(coming) = group.replacements.iter().find(|replacement| replacement.new == node) {
             // The copy is still being moved onto this node. Wait for that, then move it like any other.
-            replace::follow(client, &copy.volume, copy.pg, (coming.old, node))
+            replace::wait_for_replacement(client, &copy.volume, copy.pg, (coming.old, node))
                 .await
                 .map(drop)
                 .or_else(is_reverted)?;
@@ -232,7 +233,7 @@ async fn give_one(
                 Err(error) => return stays(error).map(Err),
             },
         };
-        return match replace::follow(client, &copy.volume, copy.pg, (node, begun.new)).await {
+        return match replace::wait_for_replacement(client, &copy.volume, copy.pg, (node, begun.new)).await {
             Ok(_) => Ok(Ok(Some(begun.new))),
             Err(error @ ReplaceError::Reverted { .. }) => Ok(Err(error.to_string())),
             Err(error) => Err(error.into()),
@@ -251,9 +252,9 @@ fn is_reverted(error: ReplaceError) -> Result<(), ReplaceError> {
 mod tests {
     use super::*;
 
-    fn held(pg: u32, problem: Option<&str>) -> Held {
+    fn held(pg: u32, problem: Option<&str>) -> DrainedCopy {
         let (volume, id, to) = ("main".to_owned(), VolumeId(20), problem.is_none().then_some(NodeId(7)));
-        Held { volume, id, pg: PgId(pg), to, problem: problem.map(str::to_owned) }
+        DrainedCopy { volume, id, pg: PgId(pg), to, problem: problem.map(str::to_owned) }
     }
 
     #[test]

@@ -11,7 +11,7 @@ use serde::Serialize;
 use sextant_redo::{AzId, NodeId};
 
 use super::{NodeError, can_stop};
-use crate::branch::moment::span;
+use crate::branch::moment::parse_duration_seconds;
 use crate::status::problems::Since;
 use crate::target::Change;
 
@@ -29,7 +29,7 @@ pub(crate) struct Pause {
 }
 
 fn time(text: &str) -> Result<u32, String> {
-    let time = span(text).filter(|time| *time > 0);
+    let time = parse_duration_seconds(text).filter(|time| *time > 0);
     time.ok_or_else(|| format!("\"{text}\" is no time: write 90s, 30m, 2h or 1d"))
 }
 
@@ -76,7 +76,7 @@ impl Display for Outcome {
 /// Begins maintenance of the nodes or the zone. Returns whether it began or, in a dry run, could begin.
 pub(crate) async fn begin(nodes: &[u64], az: Option<AzId>, pause: Pause) -> Result<bool, NodeError> {
     let Pause { time, yes, change } = pause;
-    let answer = can_stop::ask(&change.ask, nodes, az).await?;
+    let answer = can_stop::evaluate_stop(&change.ask, nodes, az).await?;
     if !answer.can_stop {
         eprintln!("{answer}");
         if !yes && !change.dry_run {

@@ -4,7 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use serde::Serialize;
 use sextant_meta::MetaClient;
-use sextant_meta::room::{Fitness, Place, Room};
+use sextant_meta::room::{DiskUsage, Fitness, PlacementCandidate};
 
 use super::NodeError;
 use crate::table::{Table, bytes, or_dash};
@@ -13,9 +13,9 @@ use crate::target::Ask;
 /// The JSON output.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
-struct Places(Vec<Place>);
+struct Places(Vec<PlacementCandidate>);
 
-fn why(place: &Place) -> &'static str {
+fn why(place: &PlacementCandidate) -> &'static str {
     match (place.fitness, place.is_next) {
         (Fitness::Able, true) => "the fewest copies for the size of its disk",
         (Fitness::Able, false) => "others of the zone have fewer copies for their size",
@@ -33,7 +33,7 @@ impl Display for Places {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let mut table = Table::new(["ZONE", "NODE", "NEXT", "COPIES", "DISK FREE", "WHY"]);
         for place in &self.0 {
-            let free = |room: Room| format!("{} of {}", bytes(room.free_bytes), bytes(room.total_bytes));
+            let free = |room: DiskUsage| format!("{} of {}", bytes(room.free_bytes), bytes(room.total_bytes));
             let next = if place.is_next { "yes" } else { "no" };
             let (az, node, copies) = (place.az.to_string(), place.node.to_string(), place.copies.to_string());
             table.row([
@@ -66,12 +66,12 @@ mod tests {
 
     #[test]
     fn each_place_has_a_reason() {
-        let place = |node: u64, fitness, is_next| Place {
+        let place = |node: u64, fitness, is_next| PlacementCandidate {
             node: NodeId(node),
             az: AzId(0),
             fitness,
             copies: 3,
-            room: Some(Room { total_bytes: 100 << 30, free_bytes: 5 << 30 }),
+            room: Some(DiskUsage { total_bytes: 100 << 30, free_bytes: 5 << 30 }),
             is_next,
         };
         let text =

@@ -14,7 +14,7 @@ use sextant_redo::Lsn;
 use super::RegionError;
 use crate::address::Address;
 use crate::archive_key::ArchiveKeys;
-use crate::branch::{BranchError, exchange, source::Place};
+use crate::branch::{BranchError, exchange, source::ArchiveLocation};
 use crate::dev::cluster_file::ClusterFile;
 use crate::events::time;
 use crate::target::{Change, TargetError};
@@ -140,7 +140,7 @@ async fn follow(
     if here.cluster == there.cluster {
         return Err(RegionError::Itself);
     }
-    let place = Place::open(&source.archive).map_err(BranchError::from)?;
+    let place = ArchiveLocation::open(&source.archive).map_err(BranchError::from)?;
     let upstream = |begins| Upstream {
         cluster: there.cluster,
         volume: wanted.id,
@@ -174,7 +174,7 @@ async fn follow(
         return Ok(done);
     }
     let begin = place.of_live(&there, wanted, None).await?;
-    if begin.of.1 != wanted.id {
+    if begin.source.1 != wanted.id {
         return Err(RegionError::NotReady { what: format!("no engine has written to volume \"{of}\" yet") });
     }
     done.from_lsn = Some(begin.point);

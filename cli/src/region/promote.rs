@@ -15,7 +15,7 @@ use tokio::time::sleep;
 
 use super::{LOOK, RegionError, engine_of, follower};
 use crate::branch::BranchError;
-use crate::branch::source::Place;
+use crate::branch::source::ArchiveLocation;
 use crate::target::Change;
 
 /// How long each step may take.
@@ -126,7 +126,7 @@ pub(super) async fn switchover(options: Switchover) -> Result<(), RegionError> {
     let client = change.client()?;
     let archive = archive.or_else(|| change.ask.target.archive());
     let archive = archive.ok_or(RegionError::NoArchive { whose: "this region" })?;
-    let place = Place::open(&archive).map_err(BranchError::from)?;
+    let place = ArchiveLocation::open(&archive).map_err(BranchError::from)?;
     let (volume, follows) = follower(&client, &name).await?;
     let region = engine_of(&volume).await["region"].clone();
     let lag_ms = region["lag_ms"].as_i64().filter(|_| region["state"] == "follows");

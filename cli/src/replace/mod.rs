@@ -86,8 +86,8 @@ pub(crate) async fn run(verb: Verb) -> Result<(), ReplaceError> {
 }
 
 async fn replace(which: Which, no_wait: bool) -> Result<(), ReplaceError> {
-    let asked = Asked::look(which).await?;
-    let Asked { client, volume, group, old, .. } = &asked;
+    let asked = ReplaceRequest::look(which).await?;
+    let ReplaceRequest { client, volume, group, old, .. } = &asked;
     let new = match pending(group, *old) {
         Some(replacement) => replacement.new,
         None => client.successor(volume.id, group.pg, *old).await?,
@@ -106,8 +106,8 @@ async fn replace(which: Which, no_wait: bool) -> Result<(), ReplaceError> {
 }
 
 async fn revert(which: Which) -> Result<(), ReplaceError> {
-    let asked = Asked::look(which).await?;
-    let Asked { client, volume, group, old, .. } = &asked;
+    let asked = ReplaceRequest::look(which).await?;
+    let ReplaceRequest { client, volume, group, old, .. } = &asked;
     let Some(Replacement { new, .. }) = pending(group, *old) else {
         return Err(ReplaceError::NotUnderWay { node: *old, pg: group.pg });
     };
@@ -126,7 +126,7 @@ pub(crate) fn pending(group: &PgInfo, old: NodeId) -> Option<Replacement> {
 }
 
 /// The request, with the cluster's state at the time it was made.
-struct Asked {
+struct ReplaceRequest {
     client: MetaClient,
     view: ClusterView,
     volume: VolumeInfo,
@@ -136,8 +136,8 @@ struct Asked {
     output: Output,
 }
 
-impl Asked {
-    async fn look(which: Which) -> Result<Asked, ReplaceError> {
+impl ReplaceRequest {
+    async fn look(which: Which) -> Result<ReplaceRequest, ReplaceError> {
         let Which { volume: name, pg, node, change } = which;
         let (client, dry_run, output) = (change.client()?, change.dry_run, change.ask.output);
         let view = client.cluster().await?;
@@ -147,7 +147,7 @@ impl Asked {
         let Some(group) = volume.pgs.iter().find(|group| group.pg == PgId(pg)).cloned() else {
             return Err(ReplaceError::NoGroup { volume: name, pg });
         };
-        Ok(Asked { client, view, volume, group, old: NodeId(node), dry_run, output })
+        Ok(ReplaceRequest { client, view, volume, group, old: NodeId(node), dry_run, output })
     }
 
     fn plan(&self, state: State, new: NodeId) -> Plan {
@@ -181,14 +181,15 @@ impl Asked {
     }
 
     async fn wait(&self, plan: &mut Plan) -> Result<(), ReplaceError> {
-        let volume = follow(&self.client, &self.volume.name, plan.pg, (plan.old, plan.new)).await?;
+        let volume =
+            wait_for_replacement(&self.client, &self.volume.name, plan.pg, (plan.old, plan.new)).await?;
         plan.follow(&volume, State::Finished);
         Ok(())
     }
 }
 
 /// Waits until node `new` has replaced node `old` in the protection group. Progress goes to stderr.
-pub(crate) async fn follow(
+pub(crate) async fn wait_for_replacement(
     client: &MetaClient,
     volume: &str,
     pg: PgId,

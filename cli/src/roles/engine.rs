@@ -225,7 +225,7 @@ impl Options {
                 .or(file.superuser_reserved_connections)
                 .unwrap_or(defaults.superuser_reserved_connections),
             hba_file: self.hba_file.or(file.hba_file),
-            superuser_password: password::first(
+            superuser_password: password::initial_verifier(
                 self.superuser_password_file.or(file.superuser_password_file).as_deref(),
             )?,
             authentication_timeout_s: self

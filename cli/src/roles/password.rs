@@ -11,7 +11,7 @@ use super::RoleError;
 const VARIABLE: &str = "SEXTANT_SUPERUSER_PASSWORD";
 
 /// Returns the verifier of the initial password, if one is configured.
-pub(crate) fn first(file: Option<&Path>) -> Result<Option<Verifier>, RoleError> {
+pub(crate) fn initial_verifier(file: Option<&Path>) -> Result<Option<Verifier>, RoleError> {
     let (text, place) = match file {
         Some(path) => {
             let place = format!("superuser_password_file {}", path.display());
@@ -47,12 +47,12 @@ mod tests {
         let path = dir.path().join("password");
         let read = |text: &str| {
             std::fs::write(&path, text).expect("written");
-            first(Some(&path))
+            initial_verifier(Some(&path))
         };
         let verifier = read("s3cret word\r\n").expect("a password").expect("one");
         assert!(verifier.admits("postgres", "s3cret word"));
         assert_eq!(read(&verifier.to_string()).expect("a verifier"), Some(verifier));
         assert!(read("\n").expect_err("empty").to_string().contains("is empty"));
-        assert!(first(Some(Path::new("/nowhere"))).is_err());
+        assert!(initial_verifier(Some(Path::new("/nowhere"))).is_err());
     }
 }

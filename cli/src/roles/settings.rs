@@ -18,7 +18,7 @@ const OF_ALL: [&str; 2] = ["log", "log_format"];
 static KEYS: OnceLock<Vec<(String, Option<String>)>> = OnceLock::new();
 
 /// Records which options were given on the command line, before it is parsed into structs.
-pub(crate) fn note(program: &Command, given: &ArgMatches) {
+pub(crate) fn record_flags(program: &Command, given: &ArgMatches) {
     let Some((role, given)) = given.subcommand() else { return };
     let Some(role) = program.find_subcommand(role) else { return };
     let ids = role.get_arguments().map(|argument| argument.get_id().as_str()).filter(|id| *id != "config");
@@ -81,7 +81,7 @@ mod tests {
         let program = Command::new("sextant").arg(log("log")).arg(log("log_format")).subcommand(role);
         let line = ["sextant", "engine", "--config", "f", "--meta", "a:1", "--meta", "b:2", "--log", "warn"];
         let given = program.clone().try_get_matches_from(line).expect("valid");
-        note(&program, &given);
+        record_flags(&program, &given);
         let keys = KEYS.get().expect("noted");
         let keys: Vec<_> = keys.iter().map(|(key, flag)| (key.as_str(), flag.as_deref())).collect();
         assert_eq!(

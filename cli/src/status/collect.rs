@@ -16,13 +16,13 @@ use tokio::time::timeout;
 
 use super::StatusError;
 use super::report::{
-    ArchiveProblem, Disk, Leftover, Member, Node, Paused, Pg, Report, Segment, Space, Volume, Writer,
+    ArchiveProblem, Disk, Leftover, Member, Node, Paused, PgStatus, Report, Segment, Space, Volume, Writer,
 };
 
 /// How long any one process may take to answer.
 const PATIENCE: Duration = Duration::from_secs(2);
 /// A process counts as unresponsive if the metadata leader has not heard from it for this long.
-pub(crate) const LAPSED_MS: u64 = 3000;
+pub(crate) const UNRESPONSIVE_AFTER_MS: u64 = 3000;
 
 pub(crate) type States = Result<Vec<SegmentState>, String>;
 
@@ -31,7 +31,7 @@ pub(crate) async fn collect(meta: Vec<SocketAddr>) -> Result<Report, StatusError
     let client = MetaClient::new(meta).with_deadline(PATIENCE * 2);
     let view = client.cluster().await?;
     let (states, healths, members) =
-        tokio::join!(ask_nodes(&view), ask_healths(&view), ask_members(&client, &view));
+        tokio::join!(fetch_segment_states(&view), ask_healths(&view), ask_members(&client, &view));
     let mut volumes = Vec::new();
     for info in &view.volumes {
         volumes.push(volume(info, &view, &states, &healths).await);
@@ -105,7 +105,7 @@ async fn volume(
     };
     let group = |pg: &PgInfo| {
         let told = blocked.get(&u64::from(pg.pg.0)).cloned();
-        protection_group(info.id, pg, states, healths).with_word_of_writer(told)
+        protection_group(info.id, pg, states, healths).with_writer_problem(told)
     };
     Volume {
         id: info.id,
@@ -130,7 +130,7 @@ fn protection_group(
     info: &PgInfo,
     states: &BTreeMap<NodeId, States>,
     healths: &BTreeMap<NodeId, Health>,
-) -> Pg {
+) -> PgStatus {
     let takes_log = |node| healths.get(&node).is_none_or(|health| health.takes_log);
     let segment = |member: &sextant_meta::Member| {
         let state = match states.get(&member.node) {
@@ -151,7 +151,7 @@ fn protection_group(
             error: state.err(),
         }
     };
-    Pg::new(info, info.members.iter().map(segment).collect())
+    PgStatus::new(info, info.members.iter().map(segment).collect())
 }
 
 /// Returns the writer's status and, by protection group number, the reasons that it cannot write.
@@ -171,7 +171,7 @@ async fn ask_writer(info: &WriterInfo, silent_ms: Option<u64>) -> (Writer, BTree
         epoch: info.epoch,
         tier: detail["tier"].as_u64(),
         // An older leader does not report `silent_ms`; then only the writer's own response counts.
-        alive: error.is_none() || silent_ms.is_some_and(|ms| ms < LAPSED_MS),
+        alive: error.is_none() || silent_ms.is_some_and(|ms| ms < UNRESPONSIVE_AFTER_MS),
         silent_s: silent_ms.map(seconds),
         vdl,
         connections: detail["connections"].as_u64(),
@@ -186,7 +186,7 @@ async fn ask_writer(info: &WriterInfo, silent_ms: Option<u64>) -> (Writer, BTree
 }
 
 /// Returns the standbys' `/health` details by HTTP address.
-pub(crate) async fn ask_standbys(standbys: &[Standby]) -> BTreeMap<String, serde_json::Value> {
+pub(crate) async fn fetch_standby_health(standbys: &[Standby]) -> BTreeMap<String, serde_json::Value> {
     let mut asking = JoinSet::new();
     for Standby { http, .. } in standbys.iter().cloned() {
         asking.spawn(async move {
@@ -211,7 +211,7 @@ async fn ask_members(client: &MetaClient, view: &ClusterView) -> Vec<Member> {
                 Err(_) => Err(format!("no answer within {PATIENCE:?}")),
             };
             // An older leader does not report `silent_ms`; then only the member's own response counts.
-            let alive = silent_ms.map_or(answer.is_ok(), |ms| ms < LAPSED_MS);
+            let alive = silent_ms.map_or(answer.is_ok(), |ms| ms < UNRESPONSIVE_AFTER_MS);
             let problem = answer.as_ref().ok().and_then(|hello| hello.problem.clone());
             Member {
                 id,
@@ -234,7 +234,7 @@ fn seconds(ms: u64) -> u64 {
 }
 
 /// Returns each node's sorted segment states, or the error from querying it.
-pub(crate) async fn ask_nodes(view: &ClusterView) -> BTreeMap<NodeId, States> {
+pub(crate) async fn fetch_segment_states(view: &ClusterView) -> BTreeMap<NodeId, States> {
     let mut asking = JoinSet::new();
     for NodeInfo { id, addr, .. } in &view.nodes {
         let (cluster, id, addr) = (view.cluster, *id, *addr);

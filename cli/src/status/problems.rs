@@ -5,7 +5,7 @@ use std::fmt::{self, Display, Formatter};
 
 use serde::Serialize;
 
-use super::report::{Member, Node, Pg, Report, Volume};
+use super::report::{Member, Node, PgStatus, Report, Volume};
 
 /// The urgency of a problem.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -68,8 +68,8 @@ pub(crate) fn find(report: &Report) -> Vec<Problem> {
 }
 
 fn of_volume(volume: &Volume) -> Vec<Problem> {
-    let who = |pg: &Pg| format!("volume \"{}\", protection group {}", volume.name, pg.pg);
-    let missing = |pg: &Pg| {
+    let who = |pg: &PgStatus| format!("volume \"{}\", protection group {}", volume.name, pg.pg);
+    let missing = |pg: &PgStatus| {
         let nodes = pg.segments.iter().filter(|segment| !segment.takes_log);
         nodes.map(|segment| format!("{} in az {}", segment.node, segment.az)).collect::<Vec<_>>().join(", ")
     };
@@ -144,7 +144,7 @@ fn region(volume: &Volume) -> Option<Problem> {
 
 /// Reminds the operator that a volume spans fewer than three zones.
 fn few_zones(volume: &Volume) -> Option<Problem> {
-    let fewest = volume.pgs.iter().map(Pg::zones).min().filter(|zones| *zones < 3)?;
+    let fewest = volume.pgs.iter().map(PgStatus::zones).min().filter(|zones| *zones < 3)?;
     Some(Problem {
         severity: Severity::Warning,
         who: format!("volume \"{}\"", volume.name),
@@ -163,7 +163,7 @@ fn of_node(node: &Node, report: &Report) -> Option<Problem> {
         (true, None) => return None,
     };
     let pgs = || report.volumes.iter().flat_map(|volume| &volume.pgs);
-    let of_this = |pg: &&Pg| pg.segments.iter().any(|segment| segment.node == node.id);
+    let of_this = |pg: &&PgStatus| pg.segments.iter().any(|segment| segment.node == node.id);
     let (copies, blocked) =
         (pgs().filter(of_this).count(), pgs().filter(of_this).filter(|pg| !pg.writable).count());
     let writes = match (copies, blocked) {

@@ -156,7 +156,7 @@ pub(crate) struct Volume {
     /// The last writer, if it is paused until a client connects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) paused: Option<Paused>,
-    pub(crate) pgs: Vec<Pg>,
+    pub(crate) pgs: Vec<PgStatus>,
 }
 
 /// An engine that has paused for lack of clients.
@@ -228,7 +228,7 @@ pub(crate) struct OldestTransaction {
 
 /// A protection group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(crate) struct Pg {
+pub(crate) struct PgStatus {
     pub(crate) pg: PgId,
     pub(crate) membership: MembershipEpoch,
     /// Copies that answer.
@@ -264,16 +264,16 @@ pub(crate) struct Segment {
     pub(crate) error: Option<String>,
 }
 
-impl Pg {
+impl PgStatus {
     /// Derives a protection group's status from its copies.
-    pub(crate) fn new(info: &PgInfo, segments: Vec<Segment>) -> Pg {
+    pub(crate) fn new(info: &PgInfo, segments: Vec<Segment>) -> PgStatus {
         let of = |node| segments.iter().position(|segment| segment.node == node).unwrap_or(segments.len());
         let quorums = QuorumSet::of_group(info, of);
         let those = |is: fn(&Segment) -> bool| -> MemberSet {
             segments.iter().enumerate().filter(|(_, segment)| is(segment)).map(|(at, _)| at).collect()
         };
         let (up, takes_log) = (those(|segment| segment.scl.is_some()), those(|segment| segment.takes_log));
-        Pg {
+        PgStatus {
             pg: info.pg,
             membership: info.membership,
             up: up.len(),
@@ -287,9 +287,9 @@ impl Pg {
     }
 
     /// Marks the group unwritable if the writer reports a problem: it may be unable to reach copies that this command can.
-    pub(crate) fn with_word_of_writer(self, problem: Option<String>) -> Pg {
+    pub(crate) fn with_writer_problem(self, problem: Option<String>) -> PgStatus {
         let problem = problem.filter(|_| self.writable);
-        Pg { writable: self.writable && problem.is_none(), problem, ..self }
+        PgStatus { writable: self.writable && problem.is_none(), problem, ..self }
     }
 
     /// Returns the number of copies that accept log writes.

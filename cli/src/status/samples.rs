@@ -6,9 +6,9 @@ use sextant_redo::{
     VolumeId,
 };
 
-use super::report::{Leftover, Member, Node, Pg, Report, Segment, Space, Volume, Writer};
+use super::report::{Leftover, Member, Node, PgStatus, Report, Segment, Space, Volume, Writer};
 
-pub(crate) fn pg(up: usize) -> Pg {
+pub(crate) fn pg(up: usize) -> PgStatus {
     let segment = |index: usize| Segment {
         node: NodeId(index as u64 + 1),
         az: AzId(index as u16 / 2),
@@ -18,7 +18,7 @@ pub(crate) fn pg(up: usize) -> Pg {
         takes_log: index < up,
         error: (index >= up).then(|| "connection refused".to_owned()),
     };
-    Pg::new(&info(vec![]), (0..6).map(segment).collect())
+    PgStatus::new(&info(vec![]), (0..6).map(segment).collect())
 }
 
 pub(crate) fn info(replacements: Vec<Replacement>) -> PgInfo {
@@ -76,7 +76,7 @@ pub(crate) fn node() -> Node {
     }
 }
 
-pub(crate) fn volume(pg: Pg) -> Volume {
+pub(crate) fn volume(pg: PgStatus) -> Volume {
     Volume {
         id: VolumeId(9),
         name: "main".into(),

@@ -7,7 +7,7 @@ use sextant_meta::{Replacement, Standby};
 use sextant_redo::PgId;
 
 use super::problems::Since;
-use super::report::{Leftover, Paused, Pg, Report, Space, Volume, Writer};
+use super::report::{Leftover, Paused, PgStatus, Report, Space, Volume, Writer};
 
 /// Maximum number of protection groups listed per volume. Larger volumes show counts by state and list only groups that need
 /// attention.
@@ -110,8 +110,8 @@ impl Display for Volume {
             }
         }
         let is_summarised = self.pgs.len() > GROUPS_SHOWN;
-        let needs_attention = |pg: &&Pg| pg.verdict() != "healthy" || !pg.replacements.is_empty();
-        let mut shown: Vec<&Pg> =
+        let needs_attention = |pg: &&PgStatus| pg.verdict() != "healthy" || !pg.replacements.is_empty();
+        let mut shown: Vec<&PgStatus> =
             self.pgs.iter().filter(|pg| !is_summarised || needs_attention(pg)).collect();
         if is_summarised {
             let mut counts = BTreeMap::<_, usize>::new();
@@ -130,7 +130,7 @@ impl Display for Volume {
         let hidden = shown.len().saturating_sub(GROUPS_SHOWN);
         for pg in shown.into_iter().take(GROUPS_SHOWN) {
             let total = pg.segments.len();
-            let Pg { pg: PgId(id), membership, up, .. } = pg;
+            let PgStatus { pg: PgId(id), membership, up, .. } = pg;
             writeln!(f, "  pg {id:<5} {up}/{total} copies, {}, membership epoch {membership}", pg.verdict())?;
             for Replacement { old, new, hydrated, automatic } in &pg.replacements {
                 let state = if *hydrated { "complete" } else { "not complete yet" };
@@ -176,8 +176,9 @@ mod tests {
             takes_log: up,
             error: None,
         };
-        let with =
-            |up: &[u64]| Pg::new(&info, (1..=7).map(|node| segment(node, up.contains(&node))).collect());
+        let with = |up: &[u64]| {
+            PgStatus::new(&info, (1..=7).map(|node| segment(node, up.contains(&node))).collect())
+        };
         assert!(with(&[1, 2, 3, 4]).writable && with(&[1, 2, 3, 6, 7]).writable);
         assert!(!with(&[1, 2, 3, 6]).writable && with(&[1, 2, 3]).recoverable);
         let report = Report { volumes: vec![volume(with(&[1, 2, 3, 4]))], ..report() };
@@ -188,7 +189,7 @@ mod tests {
     #[test]
     fn many_groups_are_summarised_and_the_worst_are_shown() {
         let with = |up: fn(u32) -> usize| {
-            let pgs = (0..1000).map(|number| Pg { pg: PgId(number), ..pg(up(number)) }).collect();
+            let pgs = (0..1000).map(|number| PgStatus { pg: PgId(number), ..pg(up(number)) }).collect();
             Volume { pgs, ..volume(pg(6)) }.to_string()
         };
         let healthy = with(|_| 6);
@@ -218,10 +219,10 @@ mod tests {
         let full = |up: usize, full: usize| {
             let mut segments = pg(up).segments;
             segments[..full].iter_mut().for_each(|segment| segment.takes_log = false);
-            Pg::new(&info(vec![]), segments)
+            PgStatus::new(&info(vec![]), segments)
         };
         assert_eq!((full(6, 1).writable, full(6, 1).verdict()), (true, "writable, degraded"));
-        let told = pg(6).with_word_of_writer(Some("no route to four of them".to_owned()));
+        let told = pg(6).with_writer_problem(Some("no route to four of them".to_owned()));
         let report = Report { volumes: vec![volume(told)], ..report() }.with_problems();
         assert!(!report.is_writable() && report.to_string().contains("no route to four of them"));
         let blocked = full(6, 3);

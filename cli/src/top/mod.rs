@@ -16,7 +16,7 @@ use tokio::task::JoinHandle;
 use crate::status::StatusError;
 use crate::status::report::Report;
 use crate::target::{Output, Target};
-use sample::{Asked, Rates, Sample, Session};
+use sample::{Rates, Sample, SampleTarget, Session};
 
 mod sample;
 mod screen;
@@ -54,7 +54,7 @@ struct Now {
 /// Runs `sextant top` until the user quits. Without a terminal, or with JSON output, prints a single sample.
 pub(crate) async fn run(top: Top) -> Result<(), StatusError> {
     let token = top.http_token.or_else(|| std::env::var("SEXTANT_HTTP_TOKEN").ok());
-    let asked = Asked { meta: top.target.addresses()?, token };
+    let asked = SampleTarget { meta: top.target.addresses()?, token };
     if top.output == Output::Json || !std::io::stdout().is_terminal() {
         let first = Sample::take(&asked).await?;
         tokio::time::sleep(EVERY).await;
@@ -76,8 +76,8 @@ pub(crate) async fn run(top: Top) -> Result<(), StatusError> {
     Ok(outcome?)
 }
 
-async fn watch(terminal: &mut DefaultTerminal, asked: &Asked) -> std::io::Result<()> {
-    let mut question = Question::default();
+async fn watch(terminal: &mut DefaultTerminal, asked: &SampleTarget) -> std::io::Result<()> {
+    let mut question = Poller::default();
     let (mut before, mut now) = (None, Err("asking ...".to_owned()));
     loop {
         let ask = || {
@@ -96,18 +96,18 @@ async fn watch(terminal: &mut DefaultTerminal, asked: &Asked) -> std::io::Result
 }
 
 /// A request that is repeated in the background. Each result is returned once.
-struct Question<T> {
+struct Poller<T> {
     asking: Option<JoinHandle<T>>,
     last: Option<Instant>,
 }
 
-impl<T> Default for Question<T> {
-    fn default() -> Question<T> {
-        Question { asking: None, last: None }
+impl<T> Default for Poller<T> {
+    fn default() -> Poller<T> {
+        Poller { asking: None, last: None }
     }
 }
 
-impl<T: Send + 'static> Question<T> {
+impl<T: Send + 'static> Poller<T> {
     /// Returns the latest result if one is ready, without blocking. Starts a new request once `every` has elapsed.
     async fn answer<F>(&mut self, every: Duration, ask: impl Fn() -> F) -> Option<T>
     where
@@ -147,7 +147,7 @@ mod tests {
 
     #[tokio::test]
     async fn no_answer_is_lost_whenever_it_comes() {
-        let (mut question, asked) = (Question::default(), AtomicU64::new(0));
+        let (mut question, asked) = (Poller::default(), AtomicU64::new(0));
         let mut answers = Vec::new();
         while answers.len() < 20 {
             let ask = || {

@@ -14,7 +14,7 @@ const PATIENCE: Duration = Duration::from_secs(1);
 
 /// The metadata addresses and HTTP token to sample with.
 #[derive(Debug, Clone)]
-pub(super) struct Asked {
+pub(super) struct SampleTarget {
     pub(super) meta: Vec<SocketAddr>,
     pub(super) token: Option<String>,
 }
@@ -69,7 +69,7 @@ pub(super) struct Session {
 
 impl Sample {
     /// Collects the cluster status and each writer's metrics and sessions.
-    pub(super) async fn take(asked: &Asked) -> Result<Sample, StatusError> {
+    pub(super) async fn take(asked: &SampleTarget) -> Result<Sample, StatusError> {
         let report = collect::collect(asked.meta.clone()).await?;
         let (mut counts, mut sessions, mut refused) = (Counts::default(), Vec::new(), None);
         for writer in report.volumes.iter().filter_map(|volume| volume.writer.as_ref()) {

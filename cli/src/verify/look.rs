@@ -87,7 +87,7 @@ impl Scope {
 }
 
 /// The metadata service's view, and then every node's states.
-pub(crate) struct Look {
+pub(crate) struct ClusterSnapshot {
     pub(crate) asked: Instant,
     pub(crate) answered: Instant,
     pub(crate) view: ClusterView,
@@ -105,14 +105,14 @@ pub(crate) struct Group<'a> {
     pub(crate) silent: Vec<String>,
 }
 
-impl Look {
+impl ClusterSnapshot {
     /// Takes a snapshot of the cluster.
-    pub(crate) async fn take(scope: &Scope) -> Result<Look, MetaError> {
+    pub(crate) async fn take(scope: &Scope) -> Result<ClusterSnapshot, MetaError> {
         let asked = Instant::now();
         let view = scope.view().await?;
         let answered = Instant::now();
         let states = Nodes::connect(&view).await.states().await;
-        Ok(Look { asked, answered, view, states })
+        Ok(ClusterSnapshot { asked, answered, view, states })
     }
 
     /// Returns the protection groups of all volumes.

@@ -13,7 +13,7 @@ use sextant_redo::wire::Epochs;
 use sextant_redo::{Batch, Lsn, NodeId, PageId, SegmentId};
 use tokio::time::sleep;
 
-use super::look::{Group, Look, Nodes, groups};
+use super::look::{ClusterSnapshot, Group, Nodes, groups};
 use super::report::Report;
 
 /// Pages compared at one read point.
@@ -32,7 +32,7 @@ struct ReadPoint {
 }
 
 /// Compares up to `pages_max` pages of each protection group.
-pub(crate) async fn check(look: &Look, pages_max: usize, report: &mut Report) {
+pub(crate) async fn check(look: &ClusterSnapshot, pages_max: usize, report: &mut Report) {
     let mut nodes = Nodes::connect(&look.view).await;
     for group in look.groups() {
         let pages: Vec<PageId> = candidates(&group, &mut nodes, pages_max).await.into_iter().collect();
@@ -91,7 +91,7 @@ fn changed(log: &Bytes) -> BTreeSet<PageId> {
 /// Compares a batch of pages across the nodes in `asked`. A copy that keeps refusing pages that others serve is removed from
 /// `asked`, so that it does not use up the attempts of every later batch.
 async fn compare(
-    look: &Look,
+    look: &ClusterSnapshot,
     group: &Group<'_>,
     nodes: &mut Nodes,
     asked: &mut Vec<NodeId>,
@@ -176,7 +176,7 @@ async fn read_all(
 }
 
 /// Chooses a current read point; `None` if too few copies answer.
-async fn read_point(look: &Look, segment: SegmentId, nodes: &mut Nodes) -> Option<ReadPoint> {
+async fn read_point(look: &ClusterSnapshot, segment: SegmentId, nodes: &mut Nodes) -> Option<ReadPoint> {
     let first = nodes.states().await;
     let vdl = |group: &Group<'_>| group.copies.iter().map(|(_, state)| state.vdl).max();
     let at = groups(&look.view, &first).find(|group| group.segment == segment).as_ref().and_then(vdl)?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use sextant_invariants::i08_membership::Membership;
-use sextant_invariants::i10_metadata::{Asked, Said, is_linearizable};
+use sextant_invariants::i10_metadata::{EpochOperation, ObservedEpoch, is_linearizable};
 use sextant_invariants::{i01_durability, i02_points, i03_fencing, i05_convergence, i08_membership};
 use sextant_meta::MetaError;
 use sextant_node::http_get;
@@ -12,17 +12,21 @@ use sextant_redo::{AzId, Lsn, NodeId, VolumeId};
 use tokio::time::sleep;
 
 use super::PATIENCE;
-use super::look::{Group, Look, Nodes, Scope};
+use super::look::{ClusterSnapshot, Group, Nodes, Scope};
 use super::report::Report;
 
 /// Polling interval while waiting for convergence.
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// Runs the checks and returns the last snapshot.
-pub(crate) async fn check(scope: &Scope, patience: Duration, report: &mut Report) -> Result<Look, MetaError> {
-    let first = Look::take(scope).await?;
+pub(crate) async fn check(
+    scope: &Scope,
+    patience: Duration,
+    report: &mut Report,
+) -> Result<ClusterSnapshot, MetaError> {
+    let first = ClusterSnapshot::take(scope).await?;
     let durable = what_writers_say(&first).await;
-    let second = Look::take(scope).await?;
+    let second = ClusterSnapshot::take(scope).await?;
     two_looks(&first, &second, report);
     let mut nodes = Nodes::connect(&second.view).await;
     for group in second.groups() {
@@ -36,7 +40,7 @@ pub(crate) async fn check(scope: &Scope, patience: Duration, report: &mut Report
 }
 
 /// Returns each volume's VDL as reported by its writer, or the reason that it is unavailable.
-async fn what_writers_say(look: &Look) -> Vec<(VolumeId, Result<Lsn, String>)> {
+async fn what_writers_say(look: &ClusterSnapshot) -> Vec<(VolumeId, Result<Lsn, String>)> {
     let mut out = Vec::new();
     for volume in &look.view.volumes {
         let said = match &volume.writer {
@@ -53,7 +57,7 @@ async fn what_writers_say(look: &Look) -> Vec<(VolumeId, Result<Lsn, String>)> {
     out
 }
 
-fn two_looks(first: &Look, second: &Look, report: &mut Report) {
+fn two_looks(first: &ClusterSnapshot, second: &ClusterSnapshot, report: &mut Report) {
     for group in first.groups() {
         // The second view is newer than the first states.
         let Some(volume) = second.view.volumes.iter().find(|volume| volume.id == group.volume.id) else {
@@ -79,22 +83,22 @@ fn two_looks(first: &Look, second: &Look, report: &mut Report) {
             }
         }
         report.checked("I8", membership);
-        report.checked("I3", i03_fencing::copies_know_one_opening(volume.epoch, &group.copies));
+        report.checked("I3", i03_fencing::copies_agree_on_truncations(volume.epoch, &group.copies));
         group.silent.iter().for_each(|why| report.unchecked("I3", why.clone()));
     }
     for volume in &first.view.volumes {
         let Some(later) = second.view.volumes.iter().find(|later| later.id == volume.id) else { continue };
-        let asked = |look: &Look, epoch| Asked {
+        let asked = |look: &ClusterSnapshot, epoch| EpochOperation {
             sent: micros(first, look.asked),
             answered: micros(first, look.answered),
-            said: Said::Current(epoch),
+            said: ObservedEpoch::Current(epoch),
         };
         let history = [asked(first, volume.epoch), asked(second, later.epoch)];
         report.checked("I10", is_linearizable(&history));
     }
 }
 
-fn micros(first: &Look, at: Instant) -> u64 {
+fn micros(first: &ClusterSnapshot, at: Instant) -> u64 {
     at.duration_since(first.asked).as_micros() as u64
 }
 
@@ -113,7 +117,7 @@ async fn durability(group: &Group<'_>, vdl: Lsn, nodes: &mut Nodes, report: &mut
         Ok(links) => {
             let next = links.first().map(|links| links.lsn);
             let copies: Vec<Lsn> = group.copies.iter().map(|(_, state)| state.scl).collect();
-            report.checked("I1", i01_durability::nothing_durable_is_rare(group.info.pg, vdl, next, &copies));
+            report.checked("I1", i01_durability::durable_log_is_on_quorum(group.info.pg, vdl, next, &copies));
         }
         Err(error) => report.unchecked("I1", format!("{name}: node {best} does not tell its chain: {error}")),
     }
@@ -122,15 +126,15 @@ async fn durability(group: &Group<'_>, vdl: Lsn, nodes: &mut Nodes, report: &mut
 /// Waits until every copy that answers has what the most complete one had.
 async fn convergence(
     scope: &Scope,
-    start: Look,
+    start: ClusterSnapshot,
     patience: Duration,
     report: &mut Report,
-) -> Result<Look, MetaError> {
+) -> Result<ClusterSnapshot, MetaError> {
     let deadline = Instant::now() + patience;
-    let mut look = Look::take(scope).await?;
+    let mut look = ClusterSnapshot::take(scope).await?;
     while !start.groups().all(|group| lagging(&group, &look).is_empty()) && Instant::now() < deadline {
         sleep(PAUSE).await;
-        look = Look::take(scope).await?;
+        look = ClusterSnapshot::take(scope).await?;
     }
     for group in start.groups() {
         let Some((_, best)) = group.best() else { continue };
@@ -145,7 +149,7 @@ async fn convergence(
 }
 
 /// Returns the nodes and SCLs of copies that have not yet reached the most complete copy's initial SCL.
-fn lagging(group: &Group<'_>, now: &Look) -> Vec<(NodeId, Lsn)> {
+fn lagging(group: &Group<'_>, now: &ClusterSnapshot) -> Vec<(NodeId, Lsn)> {
     let Some((_, best)) = group.best() else { return Vec::new() };
     let scl = |node| match now.copy(node, group.segment) {
         // A later opening may have truncated what the best copy had.

@@ -16,7 +16,7 @@ use crate::archive_key::ArchiveKeys;
 use crate::branch::pins;
 use crate::inventory;
 use crate::status::StatusError;
-use crate::status::collect::ask_nodes;
+use crate::status::collect::fetch_segment_states;
 use crate::target::{Ask, Change, Output, Target, TargetError};
 use crate::verify::{self, Verify};
 use plan::{Plan, State};
@@ -188,7 +188,7 @@ async fn look(view: &ClusterView, volume: VolumeId) -> (BTreeSet<NodeId>, BTreeS
     let members = view.volumes.iter().filter(|known| known.id == volume).flat_map(|known| &known.pgs);
     let members: BTreeSet<NodeId> = members.flat_map(|pg| &pg.members).map(|member| member.node).collect();
     let (mut holding, mut away) = (BTreeSet::new(), BTreeSet::new());
-    for (node, states) in ask_nodes(view).await {
+    for (node, states) in fetch_segment_states(view).await {
         match states {
             Ok(states) if states.iter().any(|state| state.segment.volume == volume) => {
                 holding.insert(node);

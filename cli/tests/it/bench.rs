@@ -7,11 +7,11 @@ use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
 use crate::cluster::SEXTANT;
-use crate::turn::Turn;
+use crate::turn::ClusterPermit;
 
 /// What a benchmark printed, or nothing when a peer is not installed.
 fn run(arguments: &[&str]) -> Option<String> {
-    let _turn = Turn::alone();
+    let _turn = ClusterPermit::alone();
     let output = Command::new(SEXTANT).arg("bench").args(arguments).stdin(Stdio::null()).output();
     let output = output.expect("the program starts");
     let (printed, said) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));

@@ -17,7 +17,7 @@ use sextant_fire::proxy::Proxy;
 use tempfile::TempDir;
 use tokio_postgres::Client;
 
-use crate::turn::Turn;
+use crate::turn::ClusterPermit;
 
 /// The program under test.
 pub(crate) const SEXTANT: &str = env!("CARGO_BIN_EXE_sextant");
@@ -52,21 +52,21 @@ pub(crate) struct Cluster {
     folder: TempDir,
     ports: Ports,
     supervisor: Option<Child>,
-    _turn: Option<Turn>,
+    _turn: Option<ClusterPermit>,
 }
 
 impl Cluster {
     /// Reserves a folder and ports without starting anything.
     pub(crate) fn new() -> Cluster {
-        Cluster::of(Some(Turn::shared()), Ports::reserve)
+        Cluster::of(Some(ClusterPermit::shared()), Ports::reserve)
     }
 
     /// Like `new`, but waits until no other test runs a cluster.
     pub(crate) fn alone() -> Cluster {
-        Cluster::of(Some(Turn::alone()), Ports::reserve)
+        Cluster::of(Some(ClusterPermit::alone()), Ports::reserve)
     }
 
-    fn of(turn: Option<Turn>, ports: impl FnOnce() -> Ports) -> Cluster {
+    fn of(turn: Option<ClusterPermit>, ports: impl FnOnce() -> Ports) -> Cluster {
         let folder = TempDir::with_prefix("sextant-test-").expect("temporary folder");
         Cluster { folder, ports: ports(), supervisor: None, _turn: turn }
     }
@@ -77,8 +77,8 @@ impl Cluster {
     }
 
     /// Unpacks a saved data folder whose processes use the ports from `base_port`.
-    pub(crate) fn kept(archive: File, base_port: u16) -> Cluster {
-        let cluster = Cluster::of(Some(Turn::shared()), || Ports::at(base_port));
+    pub(crate) fn from_saved_folder(archive: File, base_port: u16) -> Cluster {
+        let cluster = Cluster::of(Some(ClusterPermit::shared()), || Ports::at(base_port));
         tar::Archive::new(GzDecoder::new(archive)).unpack(cluster.folder.path()).expect("unpacks");
         cluster
     }
@@ -134,7 +134,7 @@ impl Cluster {
         while !self.try_file().is_some_and(|file| file.ready && file.supervisor_pid == Some(pid)) {
             if let Some(status) = self.supervisor.as_mut().and_then(|s| s.try_wait().expect("status")) {
                 self.supervisor = None;
-                panic!("the supervisor ended with {status}: {}", self.said());
+                panic!("the supervisor ended with {status}: {}", self.supervisor_output());
             }
             assert!(Instant::now() < deadline, "not ready after {READY:?}");
             std::thread::sleep(Duration::from_millis(20));
@@ -142,7 +142,7 @@ impl Cluster {
     }
 
     /// What the supervisor printed so far.
-    pub(crate) fn said(&self) -> String {
+    pub(crate) fn supervisor_output(&self) -> String {
         std::fs::read_to_string(self.output()).unwrap_or_default()
     }
 
@@ -171,12 +171,22 @@ impl Cluster {
     }
 
     /// Starts an extra engine on the cluster's `nth` engine port. Returns it and its SQL port.
-    pub(crate) fn engine_for(&self, volume: &str, instance: &str, nth: u16, more: &[&str]) -> (Alone, u16) {
+    pub(crate) fn engine_for(
+        &self,
+        volume: &str,
+        instance: &str,
+        nth: u16,
+        more: &[&str],
+    ) -> (StandaloneProcess, u16) {
         self.engine_at(self.meta_flags(), (volume, instance), nth, more)
     }
 
     /// Starts an extra engine that reaches the metadata leader only through a proxy.
-    pub(crate) async fn engine_behind_proxy(&self, volume: &str, instance: &str) -> (Alone, u16, Proxy) {
+    pub(crate) async fn engine_behind_proxy(
+        &self,
+        volume: &str,
+        instance: &str,
+    ) -> (StandaloneProcess, u16, Proxy) {
         let leader = self.status()["leader"].as_u64().expect("a leader");
         let leader = self.role("meta")[leader as usize - 1].address;
         let at = ([127, 0, 0, 1], self.port() + 9).into();
@@ -192,14 +202,14 @@ impl Cluster {
         (volume, instance): (&str, &str),
         nth: u16,
         more: &[&str],
-    ) -> (Alone, u16) {
+    ) -> (StandaloneProcess, u16) {
         let (port, http) = (self.port() + nth, self.port() + 50 + nth);
         let words = ["engine", "--volume", volume, "--instance", instance, "--listen"];
         let mut words: Vec<String> = words.map(str::to_owned).into();
         words.extend([format!("127.0.0.1:{port}"), "--http".to_owned(), format!("127.0.0.1:{http}")]);
         words.extend(meta);
         words.extend(more.iter().map(|word| (*word).to_owned()));
-        (Alone::start(&words, &self.data().join(format!("logs/{instance}.log"))), port)
+        (StandaloneProcess::start(&words, &self.data().join(format!("logs/{instance}.log"))), port)
     }
 
     /// What `sextant status --output json` says.
@@ -222,7 +232,7 @@ impl Cluster {
         let mut supervisor = self.supervisor.take().expect("running");
         signal(supervisor.id(), libc::SIGTERM);
         let status = wait(&mut supervisor, Duration::from_secs(45));
-        assert!(status.success(), "stopped with {status}: {}", self.said());
+        assert!(status.success(), "stopped with {status}: {}", self.supervisor_output());
         assert_eq!(self.file().supervisor_pid, None);
     }
 
@@ -276,7 +286,7 @@ impl Drop for Cluster {
 impl Cluster {
     /// Prints the end of every log, to help diagnose a failed test.
     fn show_logs(&self) {
-        eprintln!("--- supervisor ---\n{}", self.said());
+        eprintln!("--- supervisor ---\n{}", self.supervisor_output());
         let logs = std::fs::read_dir(self.data().join("logs")).into_iter().flatten().flatten();
         for path in logs.map(|entry| entry.path()) {
             let log = std::fs::read_to_string(&path).unwrap_or_default();
@@ -288,15 +298,15 @@ impl Cluster {
 }
 
 /// A process started outside the supervisor; killed on drop.
-pub(crate) struct Alone(Child);
+pub(crate) struct StandaloneProcess(Child);
 
-impl Alone {
+impl StandaloneProcess {
     /// Starts `sextant` with these arguments; its log is appended to `log`.
-    pub(crate) fn start(arguments: &[String], log: &Path) -> Alone {
+    pub(crate) fn start(arguments: &[String], log: &Path) -> StandaloneProcess {
         let log = File::options().create(true).append(true).open(log).expect("log");
         let mut command = Command::new(SEXTANT);
         command.args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
-        Alone(command.spawn().expect("starts"))
+        StandaloneProcess(command.spawn().expect("starts"))
     }
 
     /// Waits until it ends by itself.
@@ -312,7 +322,7 @@ impl Alone {
     }
 }
 
-impl Drop for Alone {
+impl Drop for StandaloneProcess {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();

@@ -71,7 +71,7 @@ fn localhost_is_an_address() {
     let path = dir.path().join("meta.toml");
     std::fs::write(&path, text).expect("written");
     let line = ["meta".to_owned(), "--config".to_owned(), path.display().to_string()];
-    let member = crate::cluster::Alone::start(&line, &dir.path().join("log"));
+    let member = crate::cluster::StandaloneProcess::start(&line, &dir.path().join("log"));
     let (code, said) = start(&["status", "--meta", &at(0)]);
     assert_eq!(code, Some(0), "{said}");
     assert!(said.contains("leader 1") && said.contains(&format!("127.0.0.1:{}", ports.base)), "{said}");

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use crate::cluster::{Alone, Cluster, Ports, Process, signal, wait_gone, wait_until};
+use crate::cluster::{Cluster, Ports, Process, StandaloneProcess, signal, wait_gone, wait_until};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -34,14 +34,20 @@ fn log(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_default()
 }
 
-fn segment(cluster: &Cluster, node: &Process, data: &Path, ports: (u16, u16), log: &Path) -> Alone {
+fn segment(
+    cluster: &Cluster,
+    node: &Process,
+    data: &Path,
+    ports: (u16, u16),
+    log: &Path,
+) -> StandaloneProcess {
     let az = node.az.expect("a zone").to_string();
     let [listen, http] = [ports.0, ports.1].map(|port| format!("127.0.0.1:{port}"));
     let own = ["segment", "--az", &az, "--listen", &listen, "--http", &http, "--data"];
     let mut line: Vec<String> = own.map(Into::into).into();
     line.push(data.display().to_string());
     line.extend(cluster.meta_flags());
-    Alone::start(&line, log)
+    StandaloneProcess::start(&line, log)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -120,7 +126,7 @@ async fn a_copy_of_a_metadata_members_folder_does_not_vote() {
     let itself = [format!("127.0.0.1:{}", ports.base), known[1].clone(), known[2].clone()];
     // With the group's own list, and with one that names the copy.
     for peers in [&known[..], &itself] {
-        let code = Alone::start(&line(peers), &twin_log).ended(PATIENCE);
+        let code = StandaloneProcess::start(&line(peers), &twin_log).ended(PATIENCE);
         let said = log(&twin_log);
         assert!(
             !code.success() && said.contains("member 1 runs already, at") && said.contains(&known[0]),

@@ -18,9 +18,9 @@ async fn a_cluster_starts_stops_and_finds_its_data_again() {
     }
     assert!(file.children.iter().all(|child| child.pid.is_some_and(runs) && child.log.exists()));
     assert!(
-        cluster.said().contains(&format!("psql -h 127.0.0.1 -p {}", cluster.port())),
+        cluster.supervisor_output().contains(&format!("psql -h 127.0.0.1 -p {}", cluster.port())),
         "{}",
-        cluster.said()
+        cluster.supervisor_output()
     );
 
     let client = cluster.connect().await;

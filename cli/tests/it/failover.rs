@@ -5,22 +5,22 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use sextant_fire::bank::{Crew, Load};
+use sextant_fire::bank::{Load, LoadConfig};
 use sextant_fire::proxy::{Fault, Silence};
 
-use crate::cluster::{Alone, Cluster, SEXTANT, connect_to, output, signal, wait_until};
+use crate::cluster::{Cluster, SEXTANT, StandaloneProcess, connect_to, output, signal, wait_until};
 use crate::faults::{create_bank, some, verify};
 use crate::replicas::{any_engine, run, text, until};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// An engine beside the cluster's own, at the `number`th port above that one's.
-fn start_engine(cluster: &Cluster, name: &str, number: u16, tier: &str) -> Alone {
+fn start_engine(cluster: &Cluster, name: &str, number: u16, tier: &str) -> StandaloneProcess {
     let at = |port: u16| format!("127.0.0.1:{}", cluster.port() + port);
     let own =
         ["engine", "--instance", name, "--tier", tier, "--listen", &at(number), "--http", &at(50 + number)];
     let arguments = [own.map(Into::into).to_vec(), cluster.meta_flags()].concat();
-    Alone::start(&arguments, &cluster.data().join(format!("logs/{name}.log")))
+    StandaloneProcess::start(&arguments, &cluster.data().join(format!("logs/{name}.log")))
 }
 
 fn sextant(cluster: &Cluster, arguments: &[&str]) -> (bool, String) {
@@ -54,7 +54,7 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     wait_until(PATIENCE, "two wait", || engines(&cluster, "replica") == ["a-reserve", "heir"]);
 
     let ports = [0, 1, 2].map(|above| cluster.port() + above);
-    let load = Load::start(&ports, Crew { first: 0, tellers: 4, readers: 1, patience: PATIENCE });
+    let load = Load::start(&ports, LoadConfig { first: 0, tellers: 4, readers: 1, patience: PATIENCE });
     some(&load).await;
     signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);
     some(&load).await;
@@ -72,7 +72,7 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     assert!(!wrong && said.contains("no engine nobody waits") && said.contains("a-reserve"), "{said}");
     assert_eq!(engines(&cluster, "writer"), ["heir"]);
 
-    let load = Load::start(&ports, Crew { first: 4, tellers: 4, readers: 1, patience: PATIENCE });
+    let load = Load::start(&ports, LoadConfig { first: 4, tellers: 4, readers: 1, patience: PATIENCE });
     some(&load).await;
     let done = json(&cluster, &["instance", "switchover", "--to", "a-reserve"]);
     assert_eq!((done["state"].as_str(), done["from"].as_str()), (Some("done"), Some("heir")), "{done}");

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use sextant_fire::bank::{self, Crew, Load, Outcome, try_connect_to};
+use sextant_fire::bank::{self, Load, LoadConfig, Outcome, try_connect_to};
 
-use crate::cluster::{Alone, Cluster, Process, connect_to, runs, signal, wait_gone, wait_until};
+use crate::cluster::{Cluster, Process, StandaloneProcess, connect_to, runs, signal, wait_gone, wait_until};
 
 const CLIENTS: i32 = 8;
 /// Commits that a phase must see; a few seconds at most on a slow machine.
@@ -23,7 +23,7 @@ pub(crate) async fn create_bank(cluster: &Cluster) {
 
 /// Clients with numbers from `first` on, and one that reads.
 pub(crate) fn start_load(port: u16, first: i32) -> Load {
-    Load::start(&[port], Crew { first, tellers: CLIENTS, readers: 1, patience: PATIENCE })
+    Load::start(&[port], LoadConfig { first, tellers: CLIENTS, readers: 1, patience: PATIENCE })
 }
 
 /// Asserts that commits continue.
@@ -48,7 +48,7 @@ pub(crate) fn kill_zone(cluster: &Cluster, az: u16) -> Vec<Process> {
     zone
 }
 
-pub(crate) fn start_node(cluster: &Cluster, node: &Process) -> Alone {
+pub(crate) fn start_node(cluster: &Cluster, node: &Process) -> StandaloneProcess {
     let mut arguments = cluster.meta_flags();
     let data = node.data.to_str().expect("UTF-8");
     let (listen, http) = (node.address.to_string(), node.http.to_string());
@@ -57,7 +57,7 @@ pub(crate) fn start_node(cluster: &Cluster, node: &Process) -> Alone {
         0..0,
         ["segment", "--az", &az, "--listen", &listen, "--http", &http, "--data", data].map(Into::into),
     );
-    Alone::start(&arguments, &node.log)
+    StandaloneProcess::start(&arguments, &node.log)
 }
 
 /// Lowest SCL of the six copies of the first protection group; none while one does not answer.
@@ -91,7 +91,7 @@ async fn commits_go_on_without_a_zone_and_after_its_return() {
     assert_eq!(outcome.errors, 0, "no client noticed");
     verify(&outcome, cluster.port()).await;
     cluster.stop();
-    returned.into_iter().for_each(Alone::stop);
+    returned.into_iter().for_each(StandaloneProcess::stop);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -151,7 +151,7 @@ async fn a_paused_and_replaced_engine_is_fenced() {
     let (listen, http) = (format!("127.0.0.1:{port}"), format!("127.0.0.1:{}", port + 50));
     let own = ["engine", "--instance", "engine-2", "--listen", &listen, "--http", &http];
     arguments.splice(0..0, own.map(Into::into));
-    let replacement = Alone::start(&arguments, &cluster.data().join("logs/engine-2.log"));
+    let replacement = StandaloneProcess::start(&arguments, &cluster.data().join("logs/engine-2.log"));
     drop(connect_to(port).await);
     let load = start_load(port, CLIENTS);
     some(&load).await;
@@ -161,7 +161,7 @@ async fn a_paused_and_replaced_engine_is_fenced() {
     assert!(commit.expect("an answer or a closed connection").is_err(), "the old engine committed");
     wait_until(Duration::from_secs(20), "the old engine has ended", || !runs(old));
     wait_until(Duration::from_secs(5), "the supervisor says why", || {
-        cluster.said().contains("engine-1 was fenced")
+        cluster.supervisor_output().contains("engine-1 was fenced")
     });
     assert!(try_connect_to(cluster.port()).await.is_none(), "the old engine still serves");
 

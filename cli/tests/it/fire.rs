@@ -2,18 +2,18 @@
 
 use std::time::Duration;
 
-use sextant_fire::{Limit, Wish};
+use sextant_fire::{FireConfig, Limit};
 
 use crate::cluster::SEXTANT;
-use crate::turn::Turn;
+use crate::turn::ClusterPermit;
 
 /// Long enough for one fault of each of the opening's kinds on a busy machine.
 const UNDER_FIRE: Duration = Duration::from_secs(25);
 
 #[test]
 fn a_bank_under_fire_loses_nothing() {
-    let _turn = Turn::alone();
-    let wish = Wish { sextant: SEXTANT.into(), limit: Limit::Time(UNDER_FIRE), seed: 1 };
+    let _turn = ClusterPermit::alone();
+    let wish = FireConfig { sextant: SEXTANT.into(), limit: Limit::Time(UNDER_FIRE), seed: 1 };
     let report = sextant_fire::run(&wish).expect("a verdict");
     assert!(report.is_clean(), "{report}");
     assert!(report.verdicts[0].acked > 0 && report.kills + report.whole_kills > 0, "{report}");

@@ -14,7 +14,7 @@ use sextant_redo::{ClusterId, Lsn, NodeId, PAGE_SIZE, PageId, frame, page};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 
-use crate::cluster::{Alone, Cluster, Process, signal, wait_gone, wait_until};
+use crate::cluster::{Cluster, Process, StandaloneProcess, signal, wait_gone, wait_until};
 
 const PATIENCE: Duration = Duration::from_secs(90);
 const REPAIRED: &str = "sextant_segment_damage_repaired_total";
@@ -103,14 +103,14 @@ impl Storage {
     }
 }
 
-fn start(cluster: &Cluster, node: &Process) -> Alone {
+fn start(cluster: &Cluster, node: &Process) -> StandaloneProcess {
     let (listen, http) = (node.address.to_string(), node.http.to_string());
     let (az, data) = (node.az.expect("a zone").to_string(), node.data.to_str().expect("UTF-8"));
     let mut line: Vec<String> =
         ["segment", "--az", &az, "--listen", &listen, "--http", &http, "--data", data].map(Into::into).into();
     line.extend(SHORT_LOG.map(Into::into));
     line.extend(cluster.meta_flags());
-    Alone::start(&line, &node.log)
+    StandaloneProcess::start(&line, &node.log)
 }
 
 fn stop(node: &Process) {
@@ -180,7 +180,7 @@ async fn nodes_heal_without_an_engine() {
     cluster.start(&["--no-restart"]);
     let nodes = cluster.role("segment");
     nodes.iter().for_each(stop);
-    let mut running: Vec<Alone> = nodes.iter().map(|node| start(&cluster, node)).collect();
+    let mut running: Vec<StandaloneProcess> = nodes.iter().map(|node| start(&cluster, node)).collect();
     let client = cluster.connect().await;
     client.batch_execute("create table t (id bigint primary key, body text)").await.expect("created");
     wait_until(PATIENCE, "all copies answer", || scls(&cluster).iter().all(Option::is_some));

@@ -11,7 +11,7 @@ use sextant_segment_store::admin::AdminClient;
 
 use crate::bad_input::{garbage, send};
 use crate::clients::installed;
-use crate::cluster::{Alone, Cluster, Ports, Process, SEXTANT, output, wait_until};
+use crate::cluster::{Cluster, Ports, Process, SEXTANT, StandaloneProcess, output, wait_until};
 use crate::replicas::{any_engine, until};
 
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -88,7 +88,7 @@ async fn strangers_neither_join_nor_read() {
         let mut line: Vec<String> = own.iter().chain(tls).map(|part| (*part).to_owned()).collect();
         line.extend(cluster.meta_flags());
         let log = folder.path().join(format!("{name}.log"));
-        joining.push((Alone::start(&line, &log), log, ports));
+        joining.push((StandaloneProcess::start(&line, &log), log, ports));
     }
     for (_, log, _) in &joining {
         wait_until(PATIENCE, "it was refused", || {

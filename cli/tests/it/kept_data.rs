@@ -401,7 +401,7 @@ pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {
 
 pub(crate) fn unpacked(archive: &str, base_port: u16) -> Cluster {
     let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/kept").join(archive);
-    Cluster::kept(File::open(archive).expect("archive"), base_port)
+    Cluster::from_saved_folder(File::open(archive).expect("archive"), base_port)
 }
 
 async fn opens_whole(archive: &str, base_port: u16, answers: &[&[(&str, &str)]]) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::cluster::{Alone, Cluster, Ports, signal, wait_gone, wait_until};
+use crate::cluster::{Cluster, Ports, StandaloneProcess, signal, wait_gone, wait_until};
 use crate::faults::{create_bank, some, start_load, verify};
 use crate::operating::sextant;
 
@@ -57,7 +57,7 @@ async fn a_metadata_member_that_is_lost_for_good_is_replaced_under_load() {
         ],
     ]
     .concat();
-    let joins = Alone::start(&line, &data.with_extension("log"));
+    let joins = StandaloneProcess::start(&line, &data.with_extension("log"));
     let new = format!("4={address}");
     wait_until(PATIENCE, "the new member answers", || {
         sextant(&cluster, &["meta", "replace", "3", &new, "--dry-run"]).0

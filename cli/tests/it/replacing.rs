@@ -9,7 +9,7 @@ use sextant_redo::wire::{Epochs, PeerKind, Reply, Request, SegmentError};
 use sextant_redo::{ClusterId, Lsn, MembershipEpoch, NodeId, PgId, SegmentId, VolumeEpoch, VolumeId, frame};
 use tokio::io::AsyncWriteExt;
 
-use crate::cluster::{Alone, Cluster, Process, SEXTANT, output, signal, wait_gone, wait_until};
+use crate::cluster::{Cluster, Process, SEXTANT, StandaloneProcess, output, signal, wait_gone, wait_until};
 use crate::faults::{create_bank, some, start_load, start_node, verify};
 
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -44,7 +44,7 @@ pub(crate) fn kill(cluster: &Cluster, node: u64) -> Process {
 }
 
 /// Restarts the metadata processes with `replace_after_s` set to `seconds`.
-fn replace_after(cluster: &Cluster, seconds: u64) -> Vec<Alone> {
+fn replace_after(cluster: &Cluster, seconds: u64) -> Vec<StandaloneProcess> {
     let members = cluster.role("meta");
     let id = |member: &Process| member.name.trim_start_matches("meta-").to_owned();
     let peers = members.iter().flat_map(|m| ["--peer".into(), format!("{}={}", id(m), m.address)]);
@@ -58,7 +58,7 @@ fn replace_after(cluster: &Cluster, seconds: u64) -> Vec<Alone> {
         let after = seconds.to_string();
         let rest = [member.data.to_str().expect("UTF-8"), "--replace-after-s", &after];
         let arguments = own.into_iter().chain(rest).map(Into::into).chain(peers.iter().cloned());
-        Alone::start(&arguments.collect::<Vec<String>>(), &member.log)
+        StandaloneProcess::start(&arguments.collect::<Vec<String>>(), &member.log)
     };
     members.iter().map(anew).collect()
 }
@@ -152,7 +152,7 @@ async fn a_node_lost_for_good_is_replaced_under_load_and_then_others_may_go() {
     some(&load).await;
 
     // The old node returns as a non-member: it receives nothing, and requests under its old membership epoch are refused.
-    let returned: Alone = start_node(&cluster, &lost_process);
+    let returned: StandaloneProcess = start_node(&cluster, &lost_process);
     some(&load).await;
     assert!(!members(&cluster).contains(&lost));
     let refused = ask_log(&cluster, now[5], 1).await;
@@ -193,7 +193,7 @@ async fn a_node_lost_for_good_is_replaced_with_nobodys_help() {
     assert_eq!(outcome.errors, 0, "no client noticed");
     verify(&outcome, cluster.port()).await;
     cluster.stop();
-    metadata.into_iter().for_each(Alone::stop);
+    metadata.into_iter().for_each(StandaloneProcess::stop);
 }
 
 #[tokio::test(flavor = "multi_thread")]

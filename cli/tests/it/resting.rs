@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use sextant_node::http_get;
 use tokio_postgres::Client;
 
-use crate::cluster::{Alone, Cluster, connect_to};
+use crate::cluster::{Cluster, StandaloneProcess, connect_to};
 use crate::replicas::{any_engine, run, text};
 
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -44,14 +44,14 @@ async fn memory(cluster: &Cluster, nth: u16) -> f64 {
 }
 
 /// A router for the volume, and its port for clients that write.
-fn router(cluster: &Cluster, volume: &str) -> (Alone, u16) {
+fn router(cluster: &Cluster, volume: &str) -> (StandaloneProcess, u16) {
     let [writers, readers, http] = [3, 4, 53].map(|nth| cluster.port() + nth);
     let mut words = vec!["router".to_owned(), "--volume".to_owned(), volume.to_owned()];
     for (flag, port) in [("--listen", writers), ("--listen-reader", readers), ("--http", http)] {
         words.extend([flag.to_owned(), format!("127.0.0.1:{port}")]);
     }
     words.extend(cluster.meta_flags());
-    (Alone::start(&words, &cluster.data().join("logs/router.log")), writers)
+    (StandaloneProcess::start(&words, &cluster.data().join("logs/router.log")), writers)
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -83,9 +83,9 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     cluster.start(&["--replicas", "2", "--no-restart"]);
     let (writers, readers) = (cluster.port() + 10, cluster.port() + 20);
     assert!(
-        cluster.said().contains(&format!("router {writers} for clients that write")),
+        cluster.supervisor_output().contains(&format!("router {writers} for clients that write")),
         "{}",
-        cluster.said()
+        cluster.supervisor_output()
     );
     let first = any_engine(writers).await;
     run(&first, "create table t (id int primary key, tenant text); create table log (id serial primary key)")

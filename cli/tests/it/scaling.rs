@@ -76,7 +76,7 @@ async fn replicas_come_and_go_and_clients_go_on() {
     let mut cluster = Cluster::alone();
     cluster.start(&["--replicas", "0..3", "--replica-load", "100"]);
     wait_until(PATIENCE, "it is said", || {
-        cluster.said().contains("come and go by load: 0 to 3 replicas, each at 100 %")
+        cluster.supervisor_output().contains("come and go by load: 0 to 3 replicas, each at 100 %")
     });
     run(&cluster.connect().await, "create table t (i int); insert into t select generate_series(1, 1000)")
         .await;
@@ -126,7 +126,9 @@ async fn replicas_come_and_go_and_clients_go_on() {
     cluster.start(&[]);
     wait_until(PATIENCE, "the replica is there again", || replicas(&cluster)[0] == ["engine-2"]);
     assert!(autoscale(&cluster, &["--off"]).contains("do not come and go"));
-    wait_until(PATIENCE, "it has ended", || cluster.said().contains("replicas stay as they are from now on"));
+    wait_until(PATIENCE, "it has ended", || {
+        cluster.supervisor_output().contains("replicas stay as they are from now on")
+    });
     assert_eq!(replicas(&cluster)[0], ["engine-2"]);
     cluster.stop();
 }
@@ -148,9 +150,9 @@ async fn load_brings_replicas_and_quiet_lets_them_go() {
     }
     wait_until(PATIENCE, "another one comes", || replicas(&cluster)[0].len() == 2);
     assert!(
-        cluster.said().contains("above the target of 25 %: starting a second, engine-3"),
+        cluster.supervisor_output().contains("above the target of 25 %: starting a second, engine-3"),
         "{}",
-        cluster.said()
+        cluster.supervisor_output()
     );
     // A transaction that runs when its replica leaves comes to its end, and so does every statement.
     let end = Arc::new(AtomicBool::new(false));
@@ -164,7 +166,7 @@ async fn load_brings_replicas_and_quiet_lets_them_go() {
         assert!(reads.await.expect("no error") > 0);
     }
     wait_until(PATIENCE, "one is stopped", || {
-        cluster.said().contains("one fewer is enough for 5 s: stopping engine-")
+        cluster.supervisor_output().contains("one fewer is enough for 5 s: stopping engine-")
     });
     run(&open, "select count(*) from t; commit").await;
     wait_until(PATIENCE, "one has gone", || replicas(&cluster).map(|names| names.len()) == [1, 1]);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::cluster::{Alone, Cluster, SEXTANT, output, wait_until};
+use crate::cluster::{Cluster, SEXTANT, StandaloneProcess, output, wait_until};
 use crate::faults::{self, create_bank, kill_zone, lowest_scl, some, start_load, start_node};
 use crate::replacing::{group, kill, segment};
 use crate::verify::{check, verify};
@@ -43,7 +43,7 @@ async fn tails_lose_a_zone_and_a_full_segment_and_nothing_else() {
     let lost = kill_zone(&cluster, 1);
     some(&load).await;
     let vdl = cluster.status()["volumes"][0]["writer"]["vdl"].as_u64().expect("VDL");
-    let returned: Vec<Alone> = lost.iter().map(|node| start_node(&cluster, node)).collect();
+    let returned: Vec<StandaloneProcess> = lost.iter().map(|node| start_node(&cluster, node)).collect();
     wait_until(PATIENCE, "the returned copies have what they missed", || {
         lowest_scl(&cluster.status()) >= Some(vdl)
     });
@@ -67,7 +67,7 @@ async fn tails_lose_a_zone_and_a_full_segment_and_nothing_else() {
     assert_eq!((code, report["ok"].as_bool()), (Some(0), Some(true)), "{report:#}");
     assert!(check(&report, "I5")["checked"].as_u64() >= Some(50), "{report:#}");
     cluster.stop();
-    returned.into_iter().for_each(Alone::stop);
+    returned.into_iter().for_each(StandaloneProcess::stop);
 }
 
 #[tokio::test(flavor = "multi_thread")]

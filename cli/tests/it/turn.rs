@@ -11,28 +11,28 @@ static FREED: Condvar = Condvar::new();
 static NEXT: Mutex<()> = Mutex::new(());
 
 /// Concurrency slots, released on drop.
-pub(crate) struct Turn(usize);
+pub(crate) struct ClusterPermit(usize);
 
-impl Turn {
+impl ClusterPermit {
     /// Waits until two other tests at most run clusters.
-    pub(crate) fn shared() -> Turn {
-        Turn::take(1)
+    pub(crate) fn shared() -> ClusterPermit {
+        ClusterPermit::take(1)
     }
 
     /// Waits until no other test runs a cluster.
-    pub(crate) fn alone() -> Turn {
-        Turn::take(PLACES)
+    pub(crate) fn alone() -> ClusterPermit {
+        ClusterPermit::take(PLACES)
     }
 
-    fn take(places: usize) -> Turn {
+    fn take(places: usize) -> ClusterPermit {
         let _next = NEXT.lock().unwrap_or_else(PoisonError::into_inner);
         let free = FREE.lock().unwrap_or_else(PoisonError::into_inner);
         *FREED.wait_while(free, |free| *free < places).unwrap_or_else(PoisonError::into_inner) -= places;
-        Turn(places)
+        ClusterPermit(places)
     }
 }
 
-impl Drop for Turn {
+impl Drop for ClusterPermit {
     fn drop(&mut self) {
         *FREE.lock().unwrap_or_else(PoisonError::into_inner) += self.0;
         FREED.notify_one();

@@ -14,7 +14,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids};
 
 use super::change::rows;
 use super::model::{ConstraintTiming, TableInfo};
-use super::{AccessMethod, CatalogView, Entries, load, relation};
+use super::{AccessMethod, CatalogSnapshot, IndexEntryKind, load, relation};
 use crate::objects::index;
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::privileges::role;
@@ -41,7 +41,7 @@ async fn create(system: &Arc<TransactionSystem>) -> SqlResult<PageId> {
     let mut all = describe(tables.values());
     all.extend(types());
     all.extend(schemas());
-    all.extend(role::missing(&CatalogView::default()));
+    all.extend(role::missing_predefined_roles(&CatalogSnapshot::default()));
     for (def, row) in all {
         relation::insert(&mut txn, &tables[&def.oid], &row).await?;
     }
@@ -51,10 +51,13 @@ async fn create(system: &Arc<TransactionSystem>) -> SqlResult<PageId> {
 }
 
 /// Adds the system tables and predefined roles that an older catalog lacks. Returns whether any were added.
-pub(super) async fn complete(system: &Arc<TransactionSystem>, view: &CatalogView) -> SqlResult<bool> {
+pub(super) async fn add_missing_system_objects(
+    system: &Arc<TransactionSystem>,
+    view: &CatalogSnapshot,
+) -> SqlResult<bool> {
     let lacks = |def: &&'static SystemTable| view.table(def.oid).is_none();
     let missing: Vec<&'static SystemTable> = system_tables::ALL.into_iter().filter(lacks).collect();
-    let roles = role::missing(view);
+    let roles = role::missing_predefined_roles(view);
     if missing.is_empty() && roles.is_empty() {
         return Ok(false);
     }
@@ -72,8 +75,11 @@ pub(super) async fn complete(system: &Arc<TransactionSystem>, view: &CatalogView
 
 /// Creates the catalog of an additional, empty database that refers to the existing `shared` tables. Returns the root page of its
 /// pg_class.
-pub(super) async fn create_beside(txn: &mut Transaction, shared: &[Arc<TableInfo>]) -> SqlResult<PageId> {
-    let own: Vec<&'static SystemTable> = system_tables::own().collect();
+pub(super) async fn create_additional_database(
+    txn: &mut Transaction,
+    shared: &[Arc<TableInfo>],
+) -> SqlResult<PageId> {
+    let own: Vec<&'static SystemTable> = system_tables::per_database_tables().collect();
     let tables = tables(txn, &own).await?;
     let mut all = describe(tables.values().chain(shared.iter().map(|table| &**table)));
     all.extend(types());
@@ -87,7 +93,7 @@ pub(super) async fn create_beside(txn: &mut Transaction, shared: &[Arc<TableInfo
 fn schemas() -> impl Iterator<Item = Row> {
     [("pg_catalog", super::PG_CATALOG), ("public", super::PUBLIC)]
         .into_iter()
-        .map(|(name, oid)| rows::of_namespace(name, oid))
+        .map(|(name, oid)| rows::namespace_row(name, oid))
 }
 
 /// Creates empty system tables and their indexes, and returns the tables by OID.
@@ -112,7 +118,7 @@ pub(super) async fn tables(
                 name: def_index.name.to_owned(),
                 table: def.oid,
                 method: AccessMethod::Btree,
-                entries: Entries::Ordered,
+                entries: IndexEntryKind::Ordered,
                 unique: true,
                 nulls_equal: false,
                 primary: false,
@@ -125,7 +131,7 @@ pub(super) async fn tables(
                 store: index::store(
                     def_index.oid,
                     root,
-                    (Entries::Ordered, true, false),
+                    (IndexEntryKind::Ordered, true, false),
                     &columns,
                     None,
                     &table.columns,
@@ -146,9 +152,9 @@ pub(super) async fn tables(
 pub(super) fn describe<'t>(tables: impl Iterator<Item = &'t TableInfo>) -> Vec<Row> {
     let mut all = Vec::new();
     for table in tables {
-        all.extend(rows::of_table(table));
+        all.extend(rows::table_rows(table));
         for index in &table.indexes {
-            all.extend(rows::of_index(index));
+            all.extend(rows::index_rows(index));
         }
     }
     all
@@ -166,7 +172,7 @@ fn types() -> Vec<Row> {
             ("oid", Datum::Oid(ty.oid)),
             ("typname", Datum::text(name)),
             ("typnamespace", Datum::Oid(super::PG_CATALOG)),
-            ("typowner", Datum::Oid(rows::OWNER)),
+            ("typowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("typlen", Datum::Int2(ty.len())),
             ("typbyval", Datum::Bool((1..=8).contains(&ty.len()))),
             ("typtype", Datum::text(if pseudo { "p" } else { "b" })),

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::model::{CatalogView, Change, ForeignKeyInfo, Relation, TableInfo};
+use super::model::{CatalogSnapshot, Change, ForeignKeyInfo, Relation, TableInfo};
 use super::partition::PartitionBound;
 use crate::quoted;
 
@@ -68,7 +68,7 @@ impl TableInfo {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the schema-qualified name of an object, quoted for SQL.
     pub fn qualified_name(&self, (namespace, name): (u32, &str)) -> String {
         format!("{}.{}", quoted(self.namespace_name(namespace).unwrap_or_default()), quoted(name))

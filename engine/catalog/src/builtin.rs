@@ -6,18 +6,18 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use sextant_values::SqlResult;
 
-use super::model::{CatalogView, Change, Relation};
+use super::model::{CatalogSnapshot, Change, Relation};
 use super::query_layer::{INFORMATION_SCHEMA, SystemView};
 use crate::objects::view::{ViewDefinition, ViewInfo};
 use crate::stored_expr;
 
 /// The built-in views, cached by view OID and schema OID. They are the same in all databases, and a replica would otherwise
 /// rebuild them at every catalog change.
-static MADE: Mutex<BTreeMap<(u32, u32), Arc<ViewInfo>>> = Mutex::new(BTreeMap::new());
+static BUILTIN_VIEW_CACHE: Mutex<BTreeMap<(u32, u32), Arc<ViewInfo>>> = Mutex::new(BTreeMap::new());
 
 /// Adds the built-in views to a catalog snapshot that already has the system tables. A user-defined schema named
 /// information_schema is left unchanged.
-pub(super) fn add(view: CatalogView) -> SqlResult<CatalogView> {
+pub(super) fn add(view: CatalogSnapshot) -> SqlResult<CatalogSnapshot> {
     // Binding a query needs the snapshot in an `Arc`. No other reference remains by the time the snapshot is modified.
     let mut view = Arc::new(view);
     let (standard, oid) = INFORMATION_SCHEMA;
@@ -29,9 +29,9 @@ pub(super) fn add(view: CatalogView) -> SqlResult<CatalogView> {
         let Some(namespace) = view.namespace(schema).filter(|n| view.find(*n, name).is_none()) else {
             continue;
         };
-        let known = MADE.lock().get(&(*oid, namespace)).cloned();
+        let known = BUILTIN_VIEW_CACHE.lock().get(&(*oid, namespace)).cloned();
         let info = known.map_or_else(|| make(one, namespace, &view), Ok)?;
-        MADE.lock().insert((*oid, namespace), info.clone());
+        BUILTIN_VIEW_CACHE.lock().insert((*oid, namespace), info.clone());
         Arc::make_mut(&mut view).apply(&Change::Put(Relation::View(info)));
     }
     Ok(Arc::unwrap_or_clone(view))
@@ -40,7 +40,7 @@ pub(super) fn add(view: CatalogView) -> SqlResult<CatalogView> {
 fn make(
     (oid, schema, name, text): &SystemView,
     namespace: u32,
-    view: &Arc<CatalogView>,
+    view: &Arc<CatalogSnapshot>,
 ) -> SqlResult<Arc<ViewInfo>> {
     let query = stored_expr::query(text)?;
     Ok(Arc::new(ViewInfo {

@@ -25,7 +25,7 @@ use crate::system_tables::{SystemRow, SystemTable};
 
 /// The root pages of a copied database.
 #[derive(Debug, Clone, Copy)]
-pub struct Copied {
+pub struct CopiedDatabase {
     /// The root page of the copy's pg_class.
     pub catalog: PageId,
     /// The root page of the copy's sequence values.
@@ -35,17 +35,18 @@ pub struct Copied {
 impl Catalog {
     /// Copies all committed contents of the database, which must not change during the copy. Each index is sorted within `memory`
     /// bytes.
-    pub async fn copy(&self, txn: &mut Transaction, memory: usize) -> SqlResult<Copied> {
+    pub async fn copy(&self, txn: &mut Transaction, memory: usize) -> SqlResult<CopiedDatabase> {
         let view = self.view(None);
         let mut roots = HashMap::new();
         for relation in view.relations() {
             if let Relation::Table(table) = relation
-                && (!table.is_system() || system_tables::is_read_apart(table.oid))
+                && (!table.is_system() || system_tables::is_read_on_demand(table.oid))
             {
                 self.copy_table(txn, table, memory, &mut roots).await?;
             }
         }
-        let own = system_tables::own().filter(|def| !system_tables::is_read_apart(def.oid));
+        let own =
+            system_tables::per_database_tables().filter(|def| !system_tables::is_read_on_demand(def.oid));
         let own: Vec<&'static SystemTable> = own.collect();
         let tables = bootstrap::tables(txn, &own).await?;
         for table in tables.values() {
@@ -62,11 +63,11 @@ impl Catalog {
                     }
                 }
                 relation::insert(txn, to, &row).await?;
-                turn::give_way().await;
+                turn::yield_if_due().await;
             }
         }
         let sequences = self.copy_sequences(txn).await?.root;
-        Ok(Copied { catalog: roots[&system_tables::PG_CLASS.oid], sequences })
+        Ok(CopiedDatabase { catalog: roots[&system_tables::PG_CLASS.oid], sequences })
     }
 
     async fn copy_table(
@@ -115,7 +116,7 @@ impl Catalog {
             };
             let (entries, resume) = pool.run(read).await.map_err(TxnError::from)?;
             for (key, value) in entries {
-                let value = self.sequences.left_of(&key).unwrap_or(value);
+                let value = self.sequences.cached_next_value(&key).unwrap_or(value);
                 let put = pool.write(|mtr| to.edit(mtr, &key, |_, _| Ok((Edit::Put(value.clone()), ()))));
                 put.await.map_err(TxnError::from)?;
             }
@@ -145,7 +146,7 @@ async fn copy_rows(txn: &mut Transaction, from: &TableInfo, to: &TableInfo) -> S
         }
         let rows: Vec<RowBytes<'_>> = rows.iter().map(|bytes| stored::row_bytes(bytes)).collect();
         to.store.insert_many(txn, first, &rows).await?;
-        turn::give_way().await;
+        turn::yield_if_due().await;
     }
     Ok(())
 }

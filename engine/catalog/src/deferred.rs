@@ -41,16 +41,16 @@ impl PendingCheck for UniqueCheck {
 }
 
 enum Entry {
-    Ask(Arc<dyn PendingCheck>, ConstraintTiming),
+    Pending(Arc<dyn PendingCheck>, ConstraintTiming),
     /// Marks the check at this position in the list as done.
-    Asked(usize),
+    Completed(usize),
     /// A SET CONSTRAINTS for one constraint, or for all if `None`. True means deferred from here on.
     Set(Option<u32>, bool),
 }
 
 /// A transaction's queue of pending constraint checks and SET CONSTRAINTS modes.
 #[derive(Default)]
-pub struct Deferred {
+pub struct DeferredChecks {
     entries: Vec<Entry>,
     /// The positions of the `Entry::Set` entries.
     settings: Vec<usize>,
@@ -58,7 +58,7 @@ pub struct Deferred {
     ended: usize,
 }
 
-impl Attached for Deferred {
+impl Attached for DeferredChecks {
     fn committed(&mut self, _: Lsn) {}
 
     fn mark(&self) -> usize {
@@ -72,17 +72,17 @@ impl Attached for Deferred {
     }
 }
 
-impl Deferred {
+impl DeferredChecks {
     /// Returns the transaction's queue, creating it on first use.
-    pub fn of(txn: &mut Transaction) -> &mut Deferred {
-        if txn.attached::<Deferred>().is_none() {
-            txn.attach(Box::<Deferred>::default());
+    pub fn of(txn: &mut Transaction) -> &mut DeferredChecks {
+        if txn.attached::<DeferredChecks>().is_none() {
+            txn.attach(Box::<DeferredChecks>::default());
         }
         txn.attached_mut().expect("it was just attached")
     }
 
-    pub fn ask(&mut self, check: impl PendingCheck, timing: ConstraintTiming) {
-        self.entries.push(Entry::Ask(Arc::new(check), timing));
+    pub fn enqueue(&mut self, check: impl PendingCheck, timing: ConstraintTiming) {
+        self.entries.push(Entry::Pending(Arc::new(check), timing));
     }
 
     /// Records a SET CONSTRAINTS for one constraint, or for all if `constraint` is `None`.
@@ -92,7 +92,7 @@ impl Deferred {
     }
 
     /// Whether a constraint is currently deferred until COMMIT.
-    pub fn waits(&self, constraint: u32, timing: ConstraintTiming) -> bool {
+    pub fn is_deferred(&self, constraint: u32, timing: ConstraintTiming) -> bool {
         let said = self.settings.iter().rev().find_map(|at| match self.entries[*at] {
             Entry::Set(of, deferred) if of.is_none_or(|of| of == constraint) => Some(deferred),
             _ => None,
@@ -105,7 +105,9 @@ impl Deferred {
         let mut now = Vec::new();
         for entry in self.entries.split_off(self.ended) {
             match entry {
-                Entry::Ask(check, timing) if !self.waits(check.constraint(), timing) => now.push(check),
+                Entry::Pending(check, timing) if !self.is_deferred(check.constraint(), timing) => {
+                    now.push(check)
+                }
                 other => self.entries.push(other),
             }
         }
@@ -114,37 +116,37 @@ impl Deferred {
     }
 
     /// Returns the queued checks that are no longer deferred, or all of them at commit, and marks them as done.
-    pub fn due(&mut self, at_commit: bool) -> Vec<Arc<dyn PendingCheck>> {
-        let asked = self.asked();
+    pub fn take_due_checks(&mut self, at_commit: bool) -> Vec<Arc<dyn PendingCheck>> {
+        let asked = self.completed_positions();
         let mut due = Vec::new();
         let mut places = Vec::new();
         for (at, entry) in self.entries.iter().enumerate() {
-            if let Entry::Ask(check, timing) = entry
+            if let Entry::Pending(check, timing) = entry
                 && !asked.contains(&at)
-                && (at_commit || !self.waits(check.constraint(), *timing))
+                && (at_commit || !self.is_deferred(check.constraint(), *timing))
             {
                 due.push(check.clone());
                 places.push(at);
             }
         }
-        self.entries.extend(places.into_iter().map(Entry::Asked));
+        self.entries.extend(places.into_iter().map(Entry::Completed));
         self.ended = self.entries.len();
         due
     }
 
     /// Whether the table has pending checks.
-    pub fn concerns(&self, table: u32) -> bool {
-        let asked = self.asked();
+    pub fn has_pending_checks(&self, table: u32) -> bool {
+        let asked = self.completed_positions();
         let mut entries = self.entries.iter().enumerate();
         entries.any(|(at, entry)| {
-            matches!(entry, Entry::Ask(check, _) if check.table() == table) && !asked.contains(&at)
+            matches!(entry, Entry::Pending(check, _) if check.table() == table) && !asked.contains(&at)
         })
     }
 
     /// The positions of the checks that have run.
-    fn asked(&self) -> BTreeSet<usize> {
+    fn completed_positions(&self) -> BTreeSet<usize> {
         let position = |entry: &Entry| match entry {
-            Entry::Asked(at) => Some(*at),
+            Entry::Completed(at) => Some(*at),
             _ => None,
         };
         self.entries.iter().filter_map(position).collect()

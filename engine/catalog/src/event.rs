@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use sextant_values::TypeCatalog;
 
-use super::model::{CatalogView, Relation};
-use crate::lookup::Names;
-use crate::{TEMPORARY, quoted, signature, system_tables};
+use super::model::{CatalogSnapshot, Relation};
+use crate::lookup::NameResolver;
+use crate::{TEMP_SCHEMA_PREFIX, quoted, signature, system_tables};
 
 /// The DDL event for which an event trigger fires.
 #[derive(Debug, Default)]
@@ -24,7 +24,7 @@ pub struct CatalogEvent {
 #[derive(Debug, Clone)]
 pub struct EventObject {
     /// The object's address: system table OID, object OID and column number.
-    pub place: (u32, u32, i32),
+    pub object_key: (u32, u32, i32),
     /// The object type, such as `table`.
     pub kind: &'static str,
     /// The schema name, the object name and, for a column, the column name.
@@ -38,7 +38,7 @@ pub struct EventObject {
 impl EventObject {
     fn new(place: (u32, u32, i32), kind: &'static str, address: Vec<String>) -> EventObject {
         let identity = address.iter().map(|part| quoted(part)).collect::<Vec<_>>().join(".");
-        EventObject { place, kind, address, identity, args: Vec::new() }
+        EventObject { object_key: place, kind, address, identity, args: Vec::new() }
     }
 
     /// Returns the object's schema, or `None` if the object is itself a schema.
@@ -47,7 +47,7 @@ impl EventObject {
     }
 
     pub fn is_temporary(&self) -> bool {
-        self.schema().is_some_and(|schema| schema.starts_with(TEMPORARY))
+        self.schema().is_some_and(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX))
     }
 }
 
@@ -61,9 +61,9 @@ fn is_same(one: &Relation, other: &Relation) -> bool {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the objects in this snapshot that are missing or different in `other`. The flag is true for missing ones.
-    pub fn beyond(&self, other: &CatalogView) -> Vec<(bool, EventObject)> {
+    pub fn objects_changed_from(&self, other: &CatalogSnapshot) -> Vec<(bool, EventObject)> {
         let schema = |oid: u32| self.namespace_name(oid).unwrap_or_default().to_owned();
         let mut found = Vec::new();
         for (name, oid) in self.namespaces().filter(|(_, oid)| other.namespace_name(*oid).is_none()) {
@@ -97,7 +97,7 @@ impl CatalogView {
                 found.push((known.is_none(), EventObject::new(place, kind, address)));
             }
         }
-        let names = Names::new(Some(self), &[]);
+        let names = NameResolver::new(Some(self), &[]);
         for routine in self.routines() {
             let known = other.routine(routine.oid);
             if known.is_none_or(|known| !Arc::ptr_eq(known, routine)) {
@@ -125,7 +125,7 @@ impl CatalogView {
             }
         }
         // Sorting by OID yields the order of creation.
-        found.sort_by_key(|(_, object)| object.place.1);
+        found.sort_by_key(|(_, object)| object.object_key.1);
         found
     }
 }

@@ -78,7 +78,7 @@ pub fn search_path(value: &str, user: &str) -> Vec<String> {
 
 /// Generates candidate names for an unnamed object: `t_a_key`, `t_a_key1` and so on. If a name would be too long, the longer of
 /// `first` and `second` is truncated, as in PostgreSQL.
-pub fn made_up(first: &str, second: &str, label: &str) -> impl Iterator<Item = String> {
+pub fn generated_names(first: &str, second: &str, label: &str) -> impl Iterator<Item = String> {
     (0usize..).map(move |n| {
         let number = if n == 0 { String::new() } else { n.to_string() };
         let mut parts = [first, second];
@@ -93,7 +93,7 @@ pub fn made_up(first: &str, second: &str, label: &str) -> impl Iterator<Item = S
 }
 
 /// Returns a name without quotes, for use in messages.
-pub fn shown(name: &ObjectName) -> String {
+pub fn display_name(name: &ObjectName) -> String {
     name.parts.join(".")
 }
 
@@ -178,11 +178,11 @@ fn with_modifiers(ty: SqlType, modifiers: &[Expr]) -> SqlResult<SqlType> {
         | (oids::TIMESTAMP | oids::TIMESTAMPTZ | oids::TIME | oids::TIMETZ, _) => {
             Err(refused("invalid type modifier".to_owned()))
         }
-        _ => Err(no_modifiers(ty.catalog_name())),
+        _ => Err(modifier_not_allowed_error(ty.catalog_name())),
     }
 }
 
-pub fn no_modifiers(name: &str) -> SqlError {
+pub fn modifier_not_allowed_error(name: &str) -> SqlError {
     SqlError::syntax(format!("type modifier is not allowed for type \"{name}\""))
 }
 
@@ -253,9 +253,9 @@ mod tests {
 
     #[test]
     fn made_up_names_are_short_enough() {
-        let names: Vec<String> = made_up("t", "a", "key").take(2).collect();
+        let names: Vec<String> = generated_names("t", "a", "key").take(2).collect();
         assert_eq!(names, ["t_a_key", "t_a_key1"]);
-        let first = |a: &str, b: &str, label| made_up(a, b, label).next().unwrap();
+        let first = |a: &str, b: &str, label| generated_names(a, b, label).next().unwrap();
         assert_eq!(first("t", "", "pkey"), "t_pkey");
         // The expected names are those that PostgreSQL 15 generates.
         let (a, b) = ("a".repeat(40), "b".repeat(30));

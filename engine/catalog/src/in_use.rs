@@ -6,15 +6,15 @@
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::{Catalog, CatalogView, IndexInfo, Overlay, TableInfo};
+use super::{Catalog, CatalogSnapshot, IndexInfo, Overlay, TableInfo};
 
 impl Catalog {
     /// Fails with 55006 if the transaction has restructured one of the `written` tables since the snapshot `before`. Call it after
     /// a statement has written those tables.
-    pub fn refuse_remade(
+    pub fn check_not_altered_in_use(
         &self,
         txn: &mut Transaction,
-        before: &CatalogView,
+        before: &CatalogSnapshot,
         written: impl Iterator<Item = u32>,
     ) -> SqlResult<()> {
         if txn.attached::<Overlay>().is_none() {

@@ -48,79 +48,82 @@ pub use change::{NewColumn, NewForeignKey, NewIndex, NewSequence, NewTable, is_t
 pub use event::{CatalogEvent, EventObject};
 pub use identifiers::{quoted, search_path};
 pub use limits::STACK_BYTES;
-pub use lookup::{NUMBERED, Names, TEMPORARY, is_temporary, row_shape, signature};
+pub use lookup::{
+    EXPANDARRAY_ROW_TYPE, NameResolver, TEMP_SCHEMA_PREFIX, is_temporary, row_shape, signature,
+};
 use model::Change;
 pub use model::{
-    CatalogView, CheckInfo, ColumnInfo, ConstraintTiming, FIRST_USER_OID, ForeignAction, ForeignKeyInfo,
+    CatalogSnapshot, CheckInfo, ColumnInfo, ConstraintTiming, FIRST_USER_OID, ForeignAction, ForeignKeyInfo,
     PG_CATALOG, PUBLIC, Relation, SequenceInfo, TableInfo,
 };
-pub use objects::access_method::{AccessMethod, Entries};
-pub use objects::activity::Activity;
-pub use objects::aggregate::{AggregateInfo, Steps};
+pub use objects::access_method::{AccessMethod, IndexEntryKind};
+pub use objects::activity::TableActivity;
+pub use objects::aggregate::{AggregateFunctions, AggregateInfo};
 pub use objects::builtin_routines::{CHECK_DEFINITIONS, CHECK_ROWS, builtin_routines};
-pub use objects::cast::{CAST, CastInfo};
+pub use objects::cast::{CAST_ROUTINE_NAME, CastInfo};
 pub use objects::collation::{
-    CollationInfo, DatabaseLocale, is_by_bytes, is_kept, is_name, of_library, undefined_collation,
+    CollationInfo, DatabaseLocale, icu_locale_for_libc, is_byte_order_locale, is_name_type,
+    is_stored_definition, undefined_collation,
 };
-pub use objects::comment::{Commented, Place, is_shared};
+pub use objects::comment::{ObjectAddress, ObjectKey, is_shared};
 pub use objects::database::DatabaseInfo;
 pub use objects::domain::{DomainCheck, DomainInfo};
 pub use objects::event_trigger::EventTrigger;
-pub use objects::exclusion::{Exclusion, is_excluded_by_earlier_row, must_exclude, must_exclude_all};
-pub use objects::extended_statistics::{PG_STATISTIC_EXT, Statistics};
+pub use objects::exclusion::{Exclusion, check_exclusion, is_excluded_by_earlier_row, validate_exclusion};
+pub use objects::extended_statistics::{ExtendedStatistics, PG_STATISTIC_EXT};
 pub use objects::extension::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
-pub use objects::firing::{ENABLED, fires, is_state};
+pub use objects::firing::{ENABLED, fires, is_enabled_state_entry};
 pub use objects::index::{IndexColumn, IndexInfo, KeySource};
-pub use objects::index_expr::Formula;
-pub use objects::inverted::{TOO_LONG, inverted_key};
+pub use objects::index_expr::IndexExpr;
+pub use objects::inverted::{OVERSIZED_VALUE_KEY, inverted_key};
 pub use objects::large_objects::large_objects;
 pub use objects::operator::OperatorInfo;
 pub use objects::policy::{
     PolicyCommand, PolicyCondition, PolicyInfo, RowSecurity, condition as policy_condition, condition_text,
-    shown_condition,
+    parse_policy_condition,
 };
-pub use objects::routine::{Body, DeclaredType, Language, Parameter, RoutineInfo, Way};
+pub use objects::routine::{DeclaredType, Language, Parameter, ParameterMode, RoutineBody, RoutineInfo};
 pub use objects::rule::RuleInfo;
 pub use objects::sequence::Sequences;
-pub use objects::stored_type::from_kept;
+pub use objects::stored_type::from_stored_type;
 pub use objects::table_statistics::{
-    ColumnStatistics, KeptStatistics, TableStatistics, place_of as place_of_statistics,
+    ColumnStatistics, StoredStatistics, TableStatistics, statistics_address as place_of_statistics,
 };
-pub use objects::trigger::{Events, Firing, TriggerInfo};
+pub use objects::trigger::{TriggerEventSet, TriggerFiringTime, TriggerInfo};
 pub use objects::types::{TypeInfo, TypeKind};
-pub use objects::view::{Materialized, Meant, ViewDefinition, ViewInfo};
+pub use objects::view::{Materialized, ViewDefinition, ViewInfo, ViewReference};
 use parking_lot::RwLock;
 pub use partition::bound::UnreadableBound;
-pub use partition::hash::{folded, hash_seeded};
-pub use partition::indexes::is_index_like;
+pub use partition::hash::{fold_int8_for_hash, hash_seeded};
+pub use partition::indexes::matches_parent_index;
 pub use partition::{
-    Limit, Part, PartitionBound, PartitionOf, Partitioning, Partitions, Places, Strategy, against,
-    compare_limits, same_columns,
+    PartitionBound, PartitionColumnMap, PartitionEntry, PartitionOf, Partitioning, Partitions, RangeLimit,
+    Strategy, compare_limits, compare_to_range_bound, is_identity_mapping,
 };
-pub use privileges::acl::{Acl, EVERYBODY, Given, Granting, INVALID_GRANT};
-pub use privileges::kinds::{Kind, Rights};
-pub use privileges::ownership::DefaultPlace;
-pub use privileges::role::{CHECKPOINT, DATABASE_OWNER, Membership, RoleInfo, SUPERUSER, SettingsPlace};
+pub use privileges::acl::{Acl, AclChange, AclItem, INVALID_GRANT, PUBLIC_GRANTEE};
+pub use privileges::kinds::{AclObjectKind, PrivilegeSet};
+pub use privileges::ownership::DefaultAclKey;
+pub use privileges::role::{CHECKPOINT, DATABASE_OWNER, Membership, RoleInfo, RoleSettingsKey, SUPERUSER};
 use query_layer::QueryLayer;
-pub use races::{Object, concurrent_ddl, is_concurrent_ddl};
-pub use replica::conflict;
+pub use races::{DependencyTarget, concurrent_ddl, is_concurrent_ddl};
+pub use replica::recovery_conflict;
 pub use replication::{FollowerState, ReceiverState, Replication};
-pub use row_batch::{RowBatch, Sifted};
+pub use row_batch::{RetainProgress, RowBatch};
 use sextant_redo::Lsn;
 use sextant_tables::txn::{Attached, Transaction, TransactionSystem, TxnError};
 use sextant_values::SqlResult;
-use shared::Joint;
+use shared::SharedCatalog;
 
 /// The catalog of one database.
 pub struct Catalog {
     system: Arc<TransactionSystem>,
     state: Arc<State>,
     pub sequences: Sequences,
-    joint: Arc<Joint>,
+    shared: Arc<SharedCatalog>,
     /// The volume's other engines, which must understand every format that this engine writes.
-    pub others: OnceLock<Arc<dyn Replication>>,
+    pub other_engines: OnceLock<Arc<dyn Replication>>,
     /// Whether the other engines are known to support large objects.
-    pub(crate) has_objects: AtomicBool,
+    pub(crate) large_objects_supported: AtomicBool,
 }
 
 /// The committed state of a database's catalog.
@@ -129,17 +132,17 @@ struct State {
     version: AtomicU64,
     /// The commit LSN of the latest catalog change.
     lsn: AtomicU64,
-    committed: RwLock<Arc<CatalogView>>,
+    committed: RwLock<Arc<CatalogSnapshot>>,
 }
 
 /// A transaction's uncommitted catalog changes.
 struct Overlay {
     state: Arc<State>,
-    joint: Arc<Joint>,
+    joint: Arc<SharedCatalog>,
     changes: Vec<Change>,
     /// The committed version on which `view` is based.
     base: u64,
-    view: Arc<CatalogView>,
+    view: Arc<CatalogSnapshot>,
 }
 
 /// The source of catalog versions. They are unique across all databases of the process, so a session that switches databases never
@@ -183,31 +186,31 @@ impl Catalog {
     ) -> SqlResult<Catalog> {
         let root = bootstrap::ensure(&system).await?;
         let (mut view, mut next_oid) = load::load(&system, root, None, query_layer).await?;
-        if bootstrap::complete(&system, &view).await? {
+        if bootstrap::add_missing_system_objects(&system, &view).await? {
             (view, next_oid) = load::load(&system, root, None, query_layer).await?;
         }
-        Catalog::with(system, view, next_oid, Joint::new(None)).await
+        Catalog::with(system, view, next_oid, SharedCatalog::new(None)).await
     }
 
     /// Opens the catalog of another database of the volume.
-    pub async fn beside(
+    pub async fn open_other_database(
         &self,
         system: Arc<TransactionSystem>,
         database: &DatabaseInfo,
     ) -> SqlResult<Catalog> {
         let (root, query_layer) = (database.catalog, self.view(None).query_layer()?);
         let (mut view, mut next_oid) = load::load(&system, root, None, query_layer).await?;
-        if !self.follows() && bootstrap::complete(&system, &view).await? {
+        if !self.is_replica() && bootstrap::add_missing_system_objects(&system, &view).await? {
             (view, next_oid) = load::load(&system, root, None, query_layer).await?;
         }
-        Catalog::with(system, view, next_oid, self.joint.clone()).await
+        Catalog::with(system, view, next_oid, self.shared.clone()).await
     }
 
     async fn with(
         system: Arc<TransactionSystem>,
-        view: CatalogView,
+        view: CatalogSnapshot,
         next_oid: u32,
-        joint: Arc<Joint>,
+        joint: Arc<SharedCatalog>,
     ) -> SqlResult<Catalog> {
         let mut view = builtin::add(view)?;
         let own = view.database(view.own_database()).map(|database| database.sequences);
@@ -219,15 +222,22 @@ impl Catalog {
             lsn: AtomicU64::new(0),
             committed: RwLock::new(Arc::new(view)),
         });
-        joint.enter(&state, next_oid);
+        joint.register(&state, next_oid);
         let (others, has_objects) = (OnceLock::new(), AtomicBool::new(false));
-        Ok(Catalog { system, state, sequences, joint, others, has_objects })
+        Ok(Catalog {
+            system,
+            state,
+            sequences,
+            shared: joint,
+            other_engines: others,
+            large_objects_supported: has_objects,
+        })
     }
 
     /// Returns the catalog snapshot that `txn` sees: the latest committed state plus its own changes.
     #[must_use]
-    pub fn view(&self, txn: Option<&mut Transaction>) -> Arc<CatalogView> {
-        if let Some(kept) = txn.as_ref().and_then(|t| t.attached::<replica::Kept>()) {
+    pub fn view(&self, txn: Option<&mut Transaction>) -> Arc<CatalogSnapshot> {
+        if let Some(kept) = txn.as_ref().and_then(|t| t.attached::<replica::PinnedCatalog>()) {
             return kept.0.clone();
         }
         let overlay = txn.and_then(|t| t.attached_mut::<Overlay>());
@@ -246,7 +256,7 @@ impl Catalog {
     /// would have to be rebuilt.
     #[must_use]
     pub fn version(&self, txn: Option<&Transaction>) -> u64 {
-        if let Some(kept) = txn.and_then(|t| t.attached::<replica::Kept>()) {
+        if let Some(kept) = txn.and_then(|t| t.attached::<replica::PinnedCatalog>()) {
             return kept.0.version;
         }
         let committed = self.state.version.load(Ordering::Acquire);
@@ -270,20 +280,20 @@ impl Catalog {
 
     /// Returns the definitions that could not be loaded in any open database of the volume, each with the OID of its database.
     pub fn broken_in_all_databases(&self) -> Vec<(u32, BrokenDefinition)> {
-        let in_one = |view: Arc<CatalogView>| {
+        let in_one = |view: Arc<CatalogSnapshot>| {
             let database = view.own_database();
             view.broken_definitions().into_iter().map(move |broken| (database, broken))
         };
-        self.joint.views().into_iter().flat_map(in_one).collect()
+        self.shared.views().into_iter().flat_map(in_one).collect()
     }
 
     /// Returns the object address of this catalog's database, for looking up its owner and privileges.
-    pub fn this_database(&self) -> Commented {
+    pub fn this_database(&self) -> ObjectAddress {
         self.state.committed.read().this_database()
     }
 
     pub fn fresh_oid(&self) -> u32 {
-        self.joint.fresh_oid()
+        self.shared.fresh_oid()
     }
 
     fn change(&self, txn: &mut Transaction, change: Change) {
@@ -291,7 +301,7 @@ impl Catalog {
             let committed = self.state.committed.read().clone();
             txn.attach(Box::new(Overlay {
                 state: self.state.clone(),
-                joint: self.joint.clone(),
+                joint: self.shared.clone(),
                 changes: Vec::new(),
                 base: committed.version,
                 view: committed,
@@ -307,7 +317,7 @@ impl Catalog {
 }
 
 impl Overlay {
-    fn rebuild(&mut self, committed: &CatalogView) {
+    fn rebuild(&mut self, committed: &CatalogSnapshot) {
         let mut view = committed.clone();
         for change in &self.changes {
             view.apply(change);

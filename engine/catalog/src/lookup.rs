@@ -7,45 +7,46 @@ use sextant_values::functions::UNACCENT_DICTIONARY;
 use sextant_values::textsearch::Configuration;
 use sextant_values::types::{ARRAY_OF, ROW_OF};
 use sextant_values::{
-    EnumType, PartitionMember, RightGiven, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog,
-    oids, sqlstate,
+    EnumType, GrantedPrivilege, PartitionMember, RowField, RowShape, SqlError, SqlResult, SqlType,
+    TypeCatalog, oids, sqlstate,
 };
 
 use super::{
-    CatalogView, DeclaredType, Given, PG_CATALOG, Relation, Rights, RoutineInfo, SUPERUSER, TableInfo,
+    AclItem, CatalogSnapshot, DeclaredType, PG_CATALOG, PrivilegeSet, Relation, RoutineInfo, SUPERUSER,
+    TableInfo,
 };
 use crate::identifiers::{quoted, split, system_type};
 use crate::operators;
 
 /// The row type of `_pg_expandarray`, whose fields drivers select outside the query that calls it. No relation has this OID.
-pub const NUMBERED: u32 = ROW_OF + 13_999;
+pub const EXPANDARRAY_ROW_TYPE: u32 = ROW_OF + 13_999;
 
 /// The name prefix of the schemas that hold temporary tables.
-pub const TEMPORARY: &str = "pg_temp_";
+pub const TEMP_SCHEMA_PREFIX: &str = "pg_temp_";
 
 /// Resolves object names in a catalog snapshot along a search path.
 #[derive(Clone, Copy)]
-pub struct Names<'a> {
-    view: Option<&'a CatalogView>,
+pub struct NameResolver<'a> {
+    view: Option<&'a CatalogSnapshot>,
     path: &'a [String],
 }
 
-impl<'a> Names<'a> {
+impl<'a> NameResolver<'a> {
     /// Creates a resolver. Without a snapshot, it finds no objects.
     #[must_use]
-    pub fn new(view: Option<&'a CatalogView>, path: &'a [String]) -> Names<'a> {
-        Names { view, path }
+    pub fn new(view: Option<&'a CatalogSnapshot>, path: &'a [String]) -> NameResolver<'a> {
+        NameResolver { view, path }
     }
 
     /// Returns the schemas to search, starting with pg_catalog.
-    fn namespaces(&self, view: &'a CatalogView) -> impl Iterator<Item = u32> {
+    fn namespaces(&self, view: &'a CatalogSnapshot) -> impl Iterator<Item = u32> {
         std::iter::once(PG_CATALOG).chain(self.path.iter().filter_map(|schema| view.namespace(schema)))
     }
 
     /// Returns the quoted name, schema-qualified unless the search path finds the object.
     fn shown(
         &self,
-        view: &'a CatalogView,
+        view: &'a CatalogSnapshot,
         (namespace, name): (u32, &str),
         has: impl Fn(u32, &str) -> bool,
     ) -> String {
@@ -59,7 +60,7 @@ impl<'a> Names<'a> {
     /// Whether `namespace` is the first schema in the search path that has an object of this name.
     fn finds(
         &self,
-        view: &'a CatalogView,
+        view: &'a CatalogSnapshot,
         (namespace, name): (u32, &str),
         has: impl Fn(u32, &str) -> bool,
     ) -> bool {
@@ -67,13 +68,13 @@ impl<'a> Names<'a> {
     }
 
     /// Whether a relation is visible in the search path. Returns `None` if the OID does not exist.
-    pub fn finds_relation(&self, oid: u32) -> Option<bool> {
+    pub fn relation_is_visible(&self, oid: u32) -> Option<bool> {
         let view = self.view?;
         if view.builtin_relation_name(oid).is_some() {
             return Some(true);
         }
         // A composite type also counts as a relation, which holds its fields.
-        let Some(relation) = view.relation(oid) else { return self.finds_type(oid) };
+        let Some(relation) = view.relation(oid) else { return self.type_is_visible(oid) };
         Some(self.finds(view, relation.name(), |n, name| view.find(n, name).is_some()))
     }
 
@@ -92,20 +93,20 @@ impl<'a> Names<'a> {
     }
 
     /// Returns a collation's name quoted for SQL, schema-qualified if necessary.
-    pub fn collation_shown(&self, oid: u32) -> Option<String> {
+    pub fn collation_display_name(&self, oid: u32) -> Option<String> {
         let parts = self.collation_parts(oid)?;
         Some(parts.iter().map(|part| quoted(part)).collect::<Vec<_>>().join("."))
     }
 
     /// Whether a user-defined type is visible in the search path. Returns `None` if the OID does not exist.
-    pub fn finds_type(&self, oid: u32) -> Option<bool> {
+    pub fn type_is_visible(&self, oid: u32) -> Option<bool> {
         let view = self.view?;
         let info = view.type_info(oid)?;
         let name = (info.namespace, info.name.as_str());
         Some(self.finds(view, name, |n, name| view.find_type(n, name).is_some()))
     }
 
-    fn type_name(&self, view: &'a CatalogView, ty: SqlType) -> Option<String> {
+    fn type_name(&self, view: &'a CatalogSnapshot, ty: SqlType) -> Option<String> {
         if SqlType::from_oid(ty.oid).is_some() {
             return Some(ty.name().to_owned());
         }
@@ -125,7 +126,7 @@ impl<'a> Names<'a> {
         Some(self.shown(view, name, |n, name| view.find_type(n, name).is_some()))
     }
 
-    fn type_named(&self, view: &'a CatalogView, text: &str) -> SqlResult<u32> {
+    fn type_named(&self, view: &'a CatalogSnapshot, text: &str) -> SqlResult<u32> {
         let invalid = || SqlError::syntax(format!("invalid type name \"{text}\""));
         let named = sextant_parser::parse_types(text).map_err(|_| invalid())?;
         let [name] = &named[..] else { return Err(invalid()) };
@@ -154,7 +155,7 @@ impl<'a> Names<'a> {
     }
 
     /// Looks up a user-defined routine by name, or by name and argument types if `signed` is set.
-    fn routine_named(&self, view: &'a CatalogView, text: &str, signed: bool) -> SqlResult<Option<u32>> {
+    fn routine_named(&self, view: &'a CatalogSnapshot, text: &str, signed: bool) -> SqlResult<Option<u32>> {
         let (name, args) = text.split_once('(').map_or((text, None), |(name, args)| (name, Some(args)));
         let parts = split(name).unwrap_or_default();
         let Some(bare) = parts.last() else { return Ok(None) };
@@ -191,12 +192,12 @@ impl<'a> Names<'a> {
 
     /// Formats an operator as its symbol, followed by the operand types if `signed` is set (`regoperator`). The schema is added if
     /// the search path does not find the operator.
-    fn operator_name(&self, view: &'a CatalogView, oid: u32, signed: bool) -> Option<String> {
+    fn operator_name(&self, view: &'a CatalogSnapshot, oid: u32, signed: bool) -> Option<String> {
         let (namespace, symbol, sides) = match view.routine(oid) {
             Some(routine) => (routine.namespace, routine.name.as_str(), routine.input_oids()),
             None => {
                 let known = operators::by_oid(oid)?;
-                (PG_CATALOG, known.symbol, known.sides.iter().map(|side| side.oid).collect())
+                (PG_CATALOG, known.symbol, known.operand_types.iter().map(|side| side.oid).collect())
             }
         };
         // Without operand types, the bare symbol is enough only if it identifies a single operator.
@@ -220,7 +221,7 @@ impl<'a> Names<'a> {
     }
 
     /// Looks up an operator by a name in the format of [`Names::operator_name`].
-    fn operator_named(&self, view: &'a CatalogView, text: &str, signed: bool) -> SqlResult<u32> {
+    fn operator_named(&self, view: &'a CatalogSnapshot, text: &str, signed: bool) -> SqlResult<u32> {
         let (name, sides) = text.split_once('(').map_or((text, None), |(name, sides)| (name, Some(sides)));
         let name = name.trim();
         let (schema, symbol) = match name.rsplit_once('.') {
@@ -239,7 +240,7 @@ impl<'a> Names<'a> {
         }
         let has = |sides: &[u32]| !signed || sides == wanted;
         let systems = operators::all().iter().filter(|known| {
-            let sides: Vec<u32> = known.sides.iter().map(|side| side.oid).collect();
+            let sides: Vec<u32> = known.operand_types.iter().map(|side| side.oid).collect();
             known.symbol == symbol && namespaces.contains(&PG_CATALOG) && has(&sides)
         });
         let made = view.routines_named(symbol).iter().filter(|one| {
@@ -259,7 +260,7 @@ impl<'a> Names<'a> {
         }
     }
 
-    fn relation_named(&self, view: &'a CatalogView, text: &str) -> SqlResult<u32> {
+    fn relation_named(&self, view: &'a CatalogSnapshot, text: &str) -> SqlResult<u32> {
         let mut parts = split(text).unwrap_or_default();
         // Ignore the database part of a three-part name.
         if parts.len() == 3 {
@@ -291,16 +292,16 @@ pub fn row_shape(table: &TableInfo) -> RowShape {
     RowShape { ty: SqlType::of(table.oid + ROW_OF), fields: table.live_columns().map(field).collect() }
 }
 
-impl TypeCatalog for Names<'_> {
+impl TypeCatalog for NameResolver<'_> {
     fn enum_type(&self, oid: u32) -> Option<Arc<EnumType>> {
         self.view?.type_info(oid)?.enum_type().cloned()
     }
 
     fn row_shape(&self, oid: u32) -> Option<Arc<RowShape>> {
-        if oid == NUMBERED {
+        if oid == EXPANDARRAY_ROW_TYPE {
             let field = |name: &str, ty| RowField { name: name.to_owned(), ty };
             let fields = vec![field("x", SqlType::INT2), field("n", SqlType::INT4)];
-            return Some(Arc::new(RowShape { ty: SqlType::of(NUMBERED), fields }));
+            return Some(Arc::new(RowShape { ty: SqlType::of(EXPANDARRAY_ROW_TYPE), fields }));
         }
         let view = self.view?;
         if let Some(info) = view.type_of_values(SqlType::of(oid)).filter(|_| oid >= ROW_OF) {
@@ -318,31 +319,31 @@ impl TypeCatalog for Names<'_> {
     }
 
     fn partition_line(&self, oid: u32) -> Vec<u32> {
-        self.view.map_or_else(Vec::new, |view| view.line_of(oid))
+        self.view.map_or_else(Vec::new, |view| view.partition_ancestors(oid))
     }
 
     fn partition_tree(&self, oid: u32) -> Vec<PartitionMember> {
-        self.view.map_or_else(Vec::new, |view| view.tree_of(oid))
+        self.view.map_or_else(Vec::new, |view| view.partition_tree(oid))
     }
 
-    fn rights_given(&self, item: &str) -> SqlResult<Vec<RightGiven>> {
+    fn rights_given(&self, item: &str) -> SqlResult<Vec<GrantedPrivilege>> {
         let Some(view) = self.view else { return sextant_values::NoCatalog.rights_given(item) };
         // A session may know the bootstrap superuser by a name that no role has.
         let role = |name: &str| {
             let known = view.role_named(name).map(|role| role.oid).or_else(|| name.parse().ok());
             Some(known.unwrap_or(SUPERUSER))
         };
-        let given = Given::read(item, role).ok_or_else(|| {
+        let given = AclItem::read(item, role).ok_or_else(|| {
             let message = format!("invalid input syntax for type aclitem: \"{item}\"");
             SqlError::new(sqlstate::INVALID_TEXT, message)
         })?;
-        let one = |right: Rights| RightGiven {
-            by: given.by,
-            to: given.to,
-            right: right.word(),
-            option: given.options.has(right),
+        let one = |right: PrivilegeSet| GrantedPrivilege {
+            by: given.grantor,
+            to: given.grantee,
+            right: right.keyword(),
+            option: given.grant_options.has(right),
         };
-        Ok(given.rights.each().map(one).collect())
+        Ok(given.privileges.each().map(one).collect())
     }
 
     fn object_name(&self, ty: SqlType, oid: u32) -> Option<String> {
@@ -469,7 +470,7 @@ fn no_function(name: &str) -> SqlError {
 }
 
 /// Returns a routine's name and argument types in regprocedure format.
-pub fn signature(names: &Names<'_>, routine: &RoutineInfo) -> String {
+pub fn signature(names: &NameResolver<'_>, routine: &RoutineInfo) -> String {
     let shown = |of: DeclaredType| names.object_name(SqlType::REGTYPE, of.oid).unwrap_or_default();
     let args: Vec<String> = routine.inputs().map(|input| shown(input.of)).collect();
     let name = names.object_name(SqlType::REGPROC, routine.oid);
@@ -477,7 +478,7 @@ pub fn signature(names: &Names<'_>, routine: &RoutineInfo) -> String {
 }
 
 /// Whether a relation is in a temporary schema, and so is visible to only one session.
-pub fn is_temporary(view: &CatalogView, oid: u32) -> bool {
+pub fn is_temporary(view: &CatalogSnapshot, oid: u32) -> bool {
     let schema = view.relation(oid).and_then(|relation| view.namespace_name(relation.name().0));
-    schema.is_some_and(|schema| schema.starts_with(TEMPORARY))
+    schema.is_some_and(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX))
 }

@@ -11,15 +11,15 @@ use sextant_values::{Collation, Datum, SqlType, UserTypes};
 use super::broken::LoadFailures;
 use super::partition::{PartitionOf, Partitioning};
 use super::query_layer::QueryLayer;
-use crate::objects::access_method::Entries;
-use crate::objects::activity::Activity;
-use crate::objects::comment::{Comments, Place};
+use crate::objects::access_method::IndexEntryKind;
+use crate::objects::activity::TableActivity;
+use crate::objects::comment::{Comments, ObjectKey};
 use crate::objects::database::{DatabaseChange, Databases};
 use crate::objects::domain::DomainInfo;
 use crate::objects::index::IndexInfo;
 use crate::objects::policy::{PolicyInfo, RowSecurity};
 use crate::objects::routine::RoutineInfo;
-use crate::objects::table_statistics::KeptStatistics;
+use crate::objects::table_statistics::StoredStatistics;
 use crate::objects::trigger::TriggerInfo;
 use crate::objects::types::TypeInfo;
 use crate::objects::view::{Materialized, ViewDefinition, ViewInfo};
@@ -213,9 +213,9 @@ pub struct TableInfo {
     /// Whether row-level security is enabled and forced.
     pub security: RowSecurity,
     /// The statistics collected by ANALYZE. See [`TableInfo::analyzed`].
-    pub statistics: Option<Arc<KeptStatistics>>,
+    pub statistics: Option<Arc<StoredStatistics>>,
     /// The counter of updated and deleted rows, which triggers automatic ANALYZE.
-    pub activity: Arc<Activity>,
+    pub activity: Arc<TableActivity>,
 }
 
 /// The definition of a sequence.
@@ -312,7 +312,7 @@ impl Relation {
     }
 
     /// Whether this is a view that depends on the relation or type `oid`, or on the given zero-based column of that relation.
-    fn looks_at(&self, oid: u32, column: Option<usize>) -> bool {
+    fn view_depends_on(&self, oid: u32, column: Option<usize>) -> bool {
         match self {
             Relation::View(view) => view.depends_on(oid, column),
             _ => self.definition().is_some_and(|definition| definition.looks_at(oid, column)),
@@ -361,7 +361,7 @@ impl TableInfo {
     pub fn layout_of(columns: &[ColumnInfo]) -> RowLayout {
         let (mut enums, mut rows) = (Vec::new(), Vec::new());
         let declared = columns.iter().filter_map(|column| column.declared.as_ref());
-        declared.for_each(|declared| declared.collect(&mut enums, &mut rows));
+        declared.for_each(|declared| declared.collect_decoding_types(&mut enums, &mut rows));
         let layout = RowLayout::new(columns.iter().map(|c| (c.ty, c.missing.clone())));
         layout.with_user_types(UserTypes::new(enums, rows))
     }
@@ -392,10 +392,10 @@ impl TableInfo {
     }
 
     /// Returns the SQL text of all the table's stored expressions: defaults, checks, index expressions and partition keys.
-    pub fn texts(&self) -> impl Iterator<Item = &str> {
+    pub fn expression_texts(&self) -> impl Iterator<Item = &str> {
         let defaults = self.columns.iter().filter_map(|column| column.default.as_deref());
         let checks = self.checks.iter().map(|check| check.condition.as_str());
-        let indexes = self.indexes.iter().flat_map(|index| index.texts());
+        let indexes = self.indexes.iter().flat_map(|index| index.expression_texts());
         defaults.chain(checks).chain(indexes).chain(self.partition_key_texts())
     }
 
@@ -406,7 +406,7 @@ impl TableInfo {
 
     /// Returns the index trees that vacuum removes entries from. Vacuum must skip an index whose keys cannot be computed.
     pub fn indexes_to_vacuum(&self) -> Vec<Index> {
-        let with_entries = self.indexes.iter().filter(|index| index.entries != Entries::None);
+        let with_entries = self.indexes.iter().filter(|index| index.entries != IndexEntryKind::None);
         with_entries.map(|index| index.store.clone()).collect()
     }
 
@@ -425,7 +425,7 @@ impl TableInfo {
 
 /// An immutable in-memory snapshot of a database's catalog.
 #[derive(Debug, Clone, Default)]
-pub struct CatalogView {
+pub struct CatalogSnapshot {
     /// A number that differs between any two snapshots, used to invalidate cached plans.
     pub version: u64,
     relations: HashMap<u32, Relation>,
@@ -436,7 +436,7 @@ pub struct CatalogView {
     /// Maps each partitioned table to its partitions.
     parts: HashMap<u32, BTreeSet<u32>>,
     /// Maps each table to the child tables that inherit from it.
-    pub(super) heirs: HashMap<u32, BTreeSet<u32>>,
+    pub(super) child_tables: HashMap<u32, BTreeSet<u32>>,
     types: HashMap<u32, Arc<TypeInfo>>,
     pub(super) routines: HashMap<u32, Arc<RoutineInfo>>,
     pub(super) routines_by_name: HashMap<String, Vec<Arc<RoutineInfo>>>,
@@ -459,7 +459,7 @@ pub struct CatalogView {
     pub(super) query_layer: Option<&'static dyn QueryLayer>,
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     #[must_use]
     pub fn relation(&self, oid: u32) -> Option<&Relation> {
         self.relations.get(&oid)
@@ -520,23 +520,23 @@ impl CatalogView {
 
     /// Returns a copy of the snapshot with only its schemas, types, routines and collations, and no relations.
     #[must_use]
-    pub fn types_alone(&self) -> CatalogView {
-        CatalogView {
+    pub fn without_relations(&self) -> CatalogSnapshot {
+        CatalogSnapshot {
             namespaces: self.namespaces.clone(),
             types: self.types.clone(),
             routines: self.routines.clone(),
             routines_by_name: self.routines_by_name.clone(),
             rules: self.rules.clone(),
-            comments: self.kept_collations(),
+            comments: self.stored_collation_entries(),
             default_collation: self.default_collation,
             query_layer: self.query_layer,
-            ..CatalogView::default()
+            ..CatalogSnapshot::default()
         }
     }
 
     /// Returns a copy of the snapshot with the type `info` added or replaced.
     #[must_use]
-    pub fn with_type(&self, info: TypeInfo) -> CatalogView {
+    pub fn with_type(&self, info: TypeInfo) -> CatalogSnapshot {
         let mut view = self.clone();
         view.put_type(&Arc::new(info));
         view
@@ -583,7 +583,7 @@ impl CatalogView {
     /// Returns the views that depend on the relation or type `oid`, or on the given zero-based column, oldest first.
     #[must_use]
     pub fn views_on(&self, oid: u32, column: Option<usize>) -> Vec<Relation> {
-        let looking = self.relations().filter(|relation| relation.looks_at(oid, column));
+        let looking = self.relations().filter(|relation| relation.view_depends_on(oid, column));
         let mut views: Vec<Relation> = looking.cloned().collect();
         views.sort_by_key(Relation::oid);
         views
@@ -610,7 +610,7 @@ impl CatalogView {
                         self.parts.entry(of.parent).or_default().insert(table.oid);
                     }
                     for parent in &table.inherits {
-                        self.heirs.entry(*parent).or_default().insert(table.oid);
+                        self.child_tables.entry(*parent).or_default().insert(table.oid);
                     }
                 }
             }
@@ -667,7 +667,7 @@ impl CatalogView {
 
     /// Adds or replaces a type, and updates the domains and tables that use it.
     fn put_type(&mut self, info: &Arc<TypeInfo>) {
-        let info = &Arc::new(info.current(&|oid| self.types.get(&oid).cloned()));
+        let info = &Arc::new(info.with_current_base(&|oid| self.types.get(&oid).cloned()));
         self.types.insert(info.oid, info.clone());
         let over = |other: &&Arc<TypeInfo>| {
             let below = other.domain().and_then(|domain| domain.below.as_ref());
@@ -725,7 +725,7 @@ impl CatalogView {
                     parts.remove(&oid);
                 }
                 for parent in &table.inherits {
-                    if let Some(heirs) = self.heirs.get_mut(parent) {
+                    if let Some(heirs) = self.child_tables.get_mut(parent) {
                         heirs.remove(&oid);
                     }
                 }
@@ -747,7 +747,7 @@ pub(crate) enum Change {
     PutNamespace(String, u32),
     RemoveNamespace(String),
     RenameNamespace(String, String),
-    Comment(Place, Option<Arc<str>>),
+    Comment(ObjectKey, Option<Arc<str>>),
     PutType(Arc<TypeInfo>),
     RemoveType(u32),
     PutRoutine(Arc<RoutineInfo>),
@@ -763,7 +763,7 @@ pub(crate) enum Change {
 
 impl Change {
     /// Returns the change as other transactions see it after the commit.
-    pub(super) fn settled(&self) -> Change {
+    pub(super) fn as_committed(&self) -> Change {
         match self {
             Change::PutType(info) => Change::PutType(Arc::new(info.settled())),
             other => other.clone(),

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use sextant_values::SqlType;
-use sextant_values::functions::resolve::{Callable, Chosen, resolve};
+use sextant_values::functions::resolve::{Callable, ResolvedCall, resolve};
 
 /// A built-in operator, parsed from one line of `operators.txt`.
 #[derive(Debug)]
@@ -16,7 +16,7 @@ pub struct Operator {
     pub oid: u32,
     pub symbol: &'static str,
     /// The operand types: one for a prefix operator, otherwise two.
-    pub sides: Vec<SqlType>,
+    pub operand_types: Vec<SqlType>,
     pub result: SqlType,
     pub function: &'static str,
     pub commutator: u32,
@@ -27,11 +27,11 @@ pub struct Operator {
 
 impl Callable for Operator {
     fn arg(&self, n: usize) -> Option<SqlType> {
-        self.sides.get(n).copied()
+        self.operand_types.get(n).copied()
     }
 
     fn takes_count(&self, count: usize) -> bool {
-        count == self.sides.len()
+        count == self.operand_types.len()
     }
 
     fn is_operator(&self) -> bool {
@@ -63,7 +63,17 @@ fn read(line: &'static str) -> Option<Operator> {
     let (commutator, negator) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
     let flags = words.next()?;
     let (merges, hashes) = (flags.contains('m'), flags.contains('h'));
-    Some(Operator { oid, symbol, sides, result, function, commutator, negator, merges, hashes })
+    Some(Operator {
+        oid,
+        symbol,
+        operand_types: sides,
+        result,
+        function,
+        commutator,
+        negator,
+        merges,
+        hashes,
+    })
 }
 
 /// Returns all built-in operators, sorted by OID.
@@ -79,14 +89,14 @@ pub(crate) fn by_oid(oid: u32) -> Option<&'static Operator> {
 /// Looks up the built-in operator with exactly this symbol and these operand types.
 pub fn exact(symbol: &str, sides: &[SqlType]) -> Option<&'static Operator> {
     let is_it = |operator: &&Operator| {
-        let same = operator.sides.iter().zip(sides).all(|(own, given)| own.oid == given.oid);
-        operator.symbol == symbol && operator.sides.len() == sides.len() && same
+        let same = operator.operand_types.iter().zip(sides).all(|(own, given)| own.oid == given.oid);
+        operator.symbol == symbol && operator.operand_types.len() == sides.len() && same
     };
     ALL.iter().find(is_it)
 }
 
 /// Resolves a call of an operator's function, such as `int4pl`, to the operator.
-pub fn of_function(name: &str, given: &[SqlType]) -> Option<Chosen<'static, Operator>> {
+pub fn resolve_by_function(name: &str, given: &[SqlType]) -> Option<ResolvedCall<'static, Operator>> {
     resolve(BY_FUNCTION.get(name)?.iter().copied(), given).ok()
 }
 
@@ -96,9 +106,9 @@ mod tests {
 
     #[test]
     fn functions_stand_for_operators() {
-        let found = of_function("int4pl", &[SqlType::INT4, SqlType::INT2]).unwrap();
+        let found = resolve_by_function("int4pl", &[SqlType::INT4, SqlType::INT2]).unwrap();
         assert_eq!((found.function.symbol, found.result), ("+", SqlType::INT4));
-        assert!(of_function("int4pl", &[SqlType::TEXT, SqlType::INT2]).is_none());
+        assert!(resolve_by_function("int4pl", &[SqlType::TEXT, SqlType::INT2]).is_none());
         assert_eq!(exact("=", &[SqlType::INT4, SqlType::INT8]).unwrap().oid, 15);
         assert_eq!(by_oid(96).unwrap().function, "int4eq");
         assert!(all().iter().all(|one| one.commutator == 0 || by_oid(one.commutator).is_some()));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_parser::ast::Query;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
-use super::{CatalogView, ColumnInfo};
+use super::{CatalogSnapshot, ColumnInfo};
 
 /// A built-in view: its OID, schema, name and query.
 pub type SystemView = (u32, &'static str, &'static str, &'static str);
@@ -32,7 +32,7 @@ pub struct BoundRowExpr {
     /// The positions of the columns that the expression reads, ascending.
     pub inputs: Vec<usize>,
     /// The expression as error messages print it in a key.
-    pub shown: String,
+    pub display_text: String,
 }
 
 /// The binder and the built-in objects. The query crate implements this trait and passes it in when it opens a catalog.
@@ -43,7 +43,7 @@ pub trait QueryLayer: Debug + Sync {
         text: &str,
         table: &str,
         columns: &[ColumnInfo],
-        view: &Arc<CatalogView>,
+        view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<BoundRowExpr>;
 
     /// Binds a Boolean operator over two values of one type, which are columns 0 and 1 of the input row.
@@ -51,11 +51,11 @@ pub trait QueryLayer: Debug + Sync {
         &self,
         symbol: &str,
         ty: SqlType,
-        view: &Arc<CatalogView>,
+        view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<Box<dyn RowExpr>>;
 
     /// Returns the result columns of a built-in view's query.
-    fn view_columns(&self, query: &Query, view: &Arc<CatalogView>) -> SqlResult<Vec<ColumnInfo>>;
+    fn view_columns(&self, query: &Query, view: &Arc<CatalogSnapshot>) -> SqlResult<Vec<ColumnInfo>>;
 
     /// Returns the built-in views, each after the views that it reads.
     fn system_views(&self) -> Vec<&'static SystemView>;
@@ -76,7 +76,7 @@ pub trait QueryLayer: Debug + Sync {
     fn functions_named(&self, name: &str) -> Vec<u32>;
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the query layer. Fails only for an empty snapshot, which was not loaded from a volume.
     pub fn query_layer(&self) -> SqlResult<&'static dyn QueryLayer> {
         self.query_layer.ok_or_else(|| SqlError::internal("the catalog has not been loaded"))

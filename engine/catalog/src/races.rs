@@ -10,7 +10,7 @@ use sextant_tables::txn::{LockWait, RowLock, Transaction};
 use sextant_values::types::{ARRAY_OF, ROW_OF};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::model::{CatalogView, Change, ColumnInfo, FIRST_USER_OID, Relation, TableInfo};
+use super::model::{CatalogSnapshot, Change, ColumnInfo, FIRST_USER_OID, Relation, TableInfo};
 use super::{Catalog, Overlay, RoutineInfo, TypeInfo, TypeKind, ViewDefinition, stored};
 use crate::objects::event_trigger::PG_EVENT_TRIGGER;
 use crate::privileges::acl::Acl;
@@ -49,7 +49,7 @@ pub(super) async fn lock_unchanged(
 
 /// A catalog object that other objects can depend on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Object {
+pub enum DependencyTarget {
     /// A schema, relation, type, routine or collation of this database. OIDs are unique across these kinds.
     Local(u32),
     /// A role, which all databases share.
@@ -58,11 +58,11 @@ pub enum Object {
 
 /// The objects that one statement's catalog changes depend on or remove.
 #[derive(Default)]
-pub struct Concerned {
+pub struct DdlDependencies {
     /// The pre-existing objects on which the statement created a dependency.
-    pub needed: BTreeSet<Object>,
+    pub needed: BTreeSet<DependencyTarget>,
     /// The objects that the statement removed.
-    pub removed: BTreeSet<Object>,
+    pub removed: BTreeSet<DependencyTarget>,
 }
 
 impl Catalog {
@@ -78,9 +78,14 @@ impl Catalog {
 
     /// Returns the objects that a transaction's changes from index `first` on depend on or remove. `before` is the snapshot from
     /// before those changes.
-    pub fn concerned(&self, txn: &mut Transaction, first: usize, before: &CatalogView) -> Concerned {
+    pub fn ddl_dependencies(
+        &self,
+        txn: &mut Transaction,
+        first: usize,
+        before: &CatalogSnapshot,
+    ) -> DdlDependencies {
         let now = self.view(Some(txn));
-        let mut concerned = Concerned::default();
+        let mut concerned = DdlDependencies::default();
         let changes = txn.attached::<Overlay>().and_then(|overlay| overlay.changes.get(first..));
         let (mut new, mut made) = (BTreeSet::new(), BTreeSet::new());
         for change in changes.unwrap_or_default() {
@@ -122,16 +127,18 @@ impl Catalog {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the object with this OID, if it can be dropped. An index is represented by its table, whose lock covers it.
-    fn object(&self, oid: u32) -> Option<Object> {
+    fn object(&self, oid: u32) -> Option<DependencyTarget> {
         if self.namespace_name(oid).is_some() {
-            return Some(Object::Local(oid));
+            return Some(DependencyTarget::Local(oid));
         }
         match self.relation(oid) {
             _ if oid < FIRST_USER_OID => None,
-            Some(Relation::Index(index)) => Some(Object::Local(index.table)),
-            _ => [Object::Role(oid), Object::Local(oid)].into_iter().find(|object| self.has(*object)),
+            Some(Relation::Index(index)) => Some(DependencyTarget::Local(index.table)),
+            _ => [DependencyTarget::Role(oid), DependencyTarget::Local(oid)]
+                .into_iter()
+                .find(|object| self.has(*object)),
         }
     }
 
@@ -160,10 +167,10 @@ impl CatalogView {
     }
 
     /// Whether an object exists.
-    pub fn has(&self, object: Object) -> bool {
+    pub fn has(&self, object: DependencyTarget) -> bool {
         match object {
-            Object::Role(oid) => self.role(oid).is_some(),
-            Object::Local(oid) => {
+            DependencyTarget::Role(oid) => self.role(oid).is_some(),
+            DependencyTarget::Local(oid) => {
                 self.relation(oid).is_some()
                     || self.type_info(oid).is_some()
                     || self.routine(oid).is_some()
@@ -174,14 +181,14 @@ impl CatalogView {
     }
 }
 
-fn removed_by(change: &Change, before: &CatalogView) -> Option<Object> {
+fn removed_by(change: &Change, before: &CatalogSnapshot) -> Option<DependencyTarget> {
     match change {
         Change::Remove(oid) if matches!(before.relation(*oid), Some(Relation::Index(_))) => None,
         Change::Remove(oid) | Change::RemoveType(oid) | Change::RemoveRoutine(oid) => {
-            Some(Object::Local(*oid))
+            Some(DependencyTarget::Local(*oid))
         }
-        Change::RemoveNamespace(name) => before.namespace(name).map(Object::Local),
-        Change::Role(RoleChange::Remove(oid)) => Some(Object::Role(*oid)),
+        Change::RemoveNamespace(name) => before.namespace(name).map(DependencyTarget::Local),
+        Change::Role(RoleChange::Remove(oid)) => Some(DependencyTarget::Role(*oid)),
         _ => None,
     }
 }
@@ -197,7 +204,7 @@ impl References {
         self.0.insert(oid.checked_sub(ROW_OF).unwrap_or(oid));
     }
 
-    fn change(&mut self, change: &Change, view: &CatalogView) {
+    fn change(&mut self, change: &Change, view: &CatalogSnapshot) {
         match change {
             Change::Put(relation) => self.relation(relation),
             Change::PutType(info) => self.of_type(info),
@@ -228,14 +235,16 @@ impl References {
                 self.0.extend([role, schema]);
                 self.acl(Some(acl), view);
             }
-            Change::Role(RoleChange::Join(membership)) => self.0.extend([membership.role, membership.member]),
+            Change::Role(RoleChange::Grant(membership)) => {
+                self.0.extend([membership.role, membership.member])
+            }
             _ => {}
         }
     }
 
-    fn acl(&mut self, acl: Option<&Acl>, view: &CatalogView) {
+    fn acl(&mut self, acl: Option<&Acl>, view: &CatalogSnapshot) {
         let Some(acl) = acl else { return };
-        self.0.extend(view.roles().map(|role| role.oid).filter(|role| acl.names(*role)));
+        self.0.extend(view.roles().map(|role| role.oid).filter(|role| acl.mentions_role(*role)));
     }
 
     fn relation(&mut self, relation: &Relation) {
@@ -246,7 +255,7 @@ impl References {
             Relation::Index(_) => return,
             Relation::Table(table) => {
                 self.add(table.of_type);
-                table.texts().for_each(|text| self.text(text));
+                table.expression_texts().for_each(|text| self.text(text));
                 let keys = table.partitioning.iter().flat_map(|by| &by.keys);
                 keys.filter_map(|key| key.formula()).for_each(|formula| self.text(formula.text()));
             }
@@ -274,7 +283,7 @@ impl References {
             TypeKind::Domain(domain) => {
                 self.ty(domain.base);
                 domain.below.iter().for_each(|below| self.add(below.oid));
-                domain.texts().for_each(|text| self.text(text));
+                domain.expression_texts().for_each(|text| self.text(text));
             }
             TypeKind::Composite(fields) => fields.iter().for_each(|field| self.column(field)),
         }
@@ -282,11 +291,11 @@ impl References {
 
     fn routine(&mut self, routine: &RoutineInfo) {
         self.add(routine.namespace);
-        let states = routine.aggregate().into_iter().flat_map(|of| of.steps()).map(|steps| steps.state);
+        let states = routine.aggregate().into_iter().flat_map(|of| of.modes()).map(|steps| steps.state);
         for declared in routine.parameters.iter().map(|one| one.of).chain([routine.result]).chain(states) {
             self.add(declared.oid);
         }
-        routine.texts().for_each(|text| self.text(text));
+        routine.expression_texts().for_each(|text| self.text(text));
     }
 
     fn definition(&mut self, definition: &ViewDefinition) {

@@ -12,7 +12,7 @@ use sextant_values::{Datum, Formatting, SqlError, SqlResult, key, sqlstate, text
 
 use super::model::TableInfo;
 use super::stored;
-use crate::deferred::{Deferred, UniqueCheck};
+use crate::deferred::{DeferredChecks, UniqueCheck};
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::inverted;
 
@@ -25,10 +25,10 @@ pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> 
     for index in table.indexes.iter().filter(|index| index.ready) {
         let mut key = Vec::with_capacity(16);
         if let Some(has_null) = index.key(row, &mut key)? {
-            enter(txn, table, index, &key, has_null, id, row).await?;
+            insert_index_entry(txn, table, index, &key, has_null, id, row).await?;
         }
     }
-    if inverted::has(table) {
+    if inverted::has_gin_indexes(table) {
         Box::pin(inverted::insert(txn, table, vec![(id, row)])).await?;
     }
     Ok(id)
@@ -52,7 +52,9 @@ pub async fn insert_or_find(
     }
     let exclusions = table.indexes.iter().filter(|index| index.exclusion.is_some());
     for index in exclusions.filter(|index| arbiters.contains(&index.oid)) {
-        if let Some(other) = Box::pin(crate::objects::exclusion::excluding(txn, table, index, row)).await? {
+        if let Some(other) =
+            Box::pin(crate::objects::exclusion::find_exclusion_conflict(txn, table, index, row)).await?
+        {
             return Ok(Some(other));
         }
     }
@@ -70,7 +72,7 @@ pub async fn insert_or_find(
         // Use the same index order whatever the arbiters are, so that two transactions inserting the same keys cannot deadlock.
         for (index, key, has_null, decides) in &keys {
             if !decides {
-                enter(txn, table, index, key, *has_null, id, row).await?;
+                insert_index_entry(txn, table, index, key, *has_null, id, row).await?;
                 continue;
             }
             let entered = index.store.insert_if_free(txn, &table.store, key, id).await;
@@ -79,7 +81,7 @@ pub async fn insert_or_find(
                 continue 'again;
             }
         }
-        if inverted::has(table) {
+        if inverted::has_gin_indexes(table) {
             Box::pin(inverted::insert(txn, table, vec![(id, row)])).await?;
         }
         return Ok(None);
@@ -87,7 +89,7 @@ pub async fn insert_or_find(
 }
 
 /// Whether two rows have the same key in any of the given indexes.
-pub fn share_key(table: &TableInfo, indexes: &[u32], a: &[Datum], b: &[Datum]) -> SqlResult<bool> {
+pub fn have_same_key(table: &TableInfo, indexes: &[u32], a: &[Datum], b: &[Datum]) -> SqlResult<bool> {
     for index in table.indexes.iter().filter(|index| indexes.contains(&index.oid)) {
         let (mut one, mut other) = (Vec::new(), Vec::new());
         let both = (index.key(a, &mut one)?, index.key(b, &mut other)?);
@@ -107,7 +109,7 @@ pub async fn insert_unindexed(
     let first = table.store.row_ids(rows.len() as u64).await?;
     let (mut bytes, mut ends) = (Vec::new(), Vec::with_capacity(rows.len()));
     for (id, row) in (first.0..).map(RowId).zip(rows.rows()) {
-        turn::give_way_often().await;
+        turn::yield_if_due_amortized().await;
         stored::append_new(txn, table, id, row, &mut bytes).await?;
         ends.push(bytes.len());
     }
@@ -119,13 +121,13 @@ pub async fn insert_unindexed(
 }
 
 /// Adds newly inserted rows, whose ids start at `first`, to the table's GIN indexes.
-pub async fn enter_parts(
+pub async fn insert_gin_entries(
     txn: &mut Transaction,
     table: &TableInfo,
     first: RowId,
     rows: &crate::RowBatch,
 ) -> SqlResult<()> {
-    if !inverted::has(table) {
+    if !inverted::has_gin_indexes(table) {
         return Ok(());
     }
     inverted::insert(txn, table, (first.0..).map(RowId).zip(rows.rows()).collect()).await
@@ -150,12 +152,12 @@ pub async fn update(
         let was_in = index.key(old, &mut before)?.is_some();
         match index.key(new, &mut key)? {
             Some(_) if was_in && before == key => {}
-            Some(has_null) => enter(txn, table, index, &key, has_null, id, new).await?,
+            Some(has_null) => insert_index_entry(txn, table, index, &key, has_null, id, new).await?,
             None if was_in => index.store.leave(txn, &table.store, id).await?,
             None => {}
         }
     }
-    if inverted::has(table) {
+    if inverted::has_gin_indexes(table) {
         Box::pin(inverted::update(txn, table, id, (old, new))).await?;
     }
     Ok(())
@@ -163,7 +165,7 @@ pub async fn update(
 
 /// Inserts the index entry of a newly inserted or updated row. Fails with 23505 if another row has the same unique key.
 #[allow(clippy::too_many_arguments, reason = "one call of one function, with what both callers have at hand")]
-pub async fn enter(
+pub async fn insert_index_entry(
     txn: &mut Transaction,
     table: &TableInfo,
     index: &IndexInfo,
@@ -176,19 +178,19 @@ pub async fn enter(
         let entered = index.store.insert_unasked(txn, &table.store, key, id).await;
         if entered.map_err(|error| key_too_big(error, table, index))? {
             let check = UniqueCheck { table: table.oid, index: index.oid, row: id };
-            Deferred::of(txn).ask(check, index.timing);
+            DeferredChecks::of(txn).enqueue(check, index.timing);
         }
         return Ok(());
     }
     let entered = index.store.insert(txn, &table.store, key, id, !has_null).await;
     entered.map_err(|error| match error {
-        TxnError::UniqueViolation { .. } => duplicate(table, index, row),
+        TxnError::UniqueViolation { .. } => unique_violation(table, index, row),
         other => key_too_big(other, table, index),
     })
 }
 
 /// Runs the deferred unique check for the latest version of a row. Fails with 23505 if another row has its key.
-pub async fn ask_unique(
+pub async fn check_deferred_unique(
     txn: &mut Transaction,
     table: &TableInfo,
     index: &IndexInfo,
@@ -206,13 +208,13 @@ pub async fn ask_unique(
     }
     let asked = index.store.ask(txn, &table.store, &key, id).await;
     asked.map_err(|error| match error {
-        TxnError::UniqueViolation { .. } => duplicate(table, index, &row),
+        TxnError::UniqueViolation { .. } => unique_violation(table, index, &row),
         other => other.into(),
     })
 }
 
 /// Returns the `23505` error for a row with a duplicate key.
-pub fn duplicate(table: &TableInfo, index: &IndexInfo, row: &[Datum]) -> SqlError {
+pub fn unique_violation(table: &TableInfo, index: &IndexInfo, row: &[Datum]) -> SqlError {
     let plain = Formatting::default();
     let name = |part: &IndexColumn| part.shown(&table.columns);
     let names: Vec<String> = index.columns.iter().map(name).collect();

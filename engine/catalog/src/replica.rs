@@ -13,13 +13,13 @@ use sextant_tables::txn::{Attached, Transaction, TransactionSystem};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::query_layer::QueryLayer;
-use super::{Catalog, CatalogView, bootstrap, builtin, load};
-use crate::shared::Joint;
+use super::{Catalog, CatalogSnapshot, bootstrap, builtin, load};
+use crate::shared::SharedCatalog;
 
 /// The catalog snapshot of a transaction that uses one data snapshot throughout.
-pub(super) struct Kept(pub(super) Arc<CatalogView>);
+pub(super) struct PinnedCatalog(pub(super) Arc<CatalogSnapshot>);
 
-impl Attached for Kept {
+impl Attached for PinnedCatalog {
     fn committed(&mut self, _: Lsn) {}
 
     fn mark(&self) -> usize {
@@ -38,24 +38,19 @@ impl Catalog {
     ) -> SqlResult<Catalog> {
         let root = bootstrap::ensure(&system).await?;
         let (view, next_oid) = load::load(&system, root, Some(at), query_layer).await?;
-        Catalog::with(system, view, next_oid, Joint::new(Some(RwLock::default()))).await
+        Catalog::with(system, view, next_oid, SharedCatalog::new(Some(RwLock::default()))).await
     }
 
     /// Reloads this catalog and those of the other open databases as of `at`. `show` runs while they are being published, and must
     /// advance the replica's visible LSN.
-    pub async fn read_again(
-        &self,
-        others: &[&Catalog],
-        at: Lsn,
-        show: impl FnOnce() + Send,
-    ) -> SqlResult<()> {
+    pub async fn reload_at(&self, others: &[&Catalog], at: Lsn, show: impl FnOnce() + Send) -> SqlResult<()> {
         let root = bootstrap::ensure(&self.system).await?;
         let (newest, _) = load::load(&self.system, root, Some(at), self.view(None).query_layer()?).await?;
         let mut read = Vec::with_capacity(others.len() + 1);
         for catalog in others.iter().chain([&self]) {
             read.push((*catalog, catalog.as_of(at, root, &newest).await?));
         }
-        let _both = self.joint.pairing.as_ref().map(RwLock::write);
+        let _both = self.shared.visibility_lock.as_ref().map(RwLock::write);
         // Leaf hints may point into dropped trees. A reader of such a tree has an older snapshot, for which the tree was retained.
         self.system.pool().forget_hints();
         for (catalog, mut view) in read {
@@ -70,12 +65,12 @@ impl Catalog {
 
     /// Returns this database's catalog as of `at`, given `newest`, the catalog at page `root`. A dropped database keeps its last
     /// state, apart from shared objects.
-    async fn as_of(&self, at: Lsn, root: PageId, newest: &CatalogView) -> SqlResult<CatalogView> {
+    async fn as_of(&self, at: Lsn, root: PageId, newest: &CatalogSnapshot) -> SqlResult<CatalogSnapshot> {
         let own = self.view(None).own_database();
         match newest.database(own) {
             None if newest.has_several_databases() => {
-                let mut view = CatalogView::clone(&self.view(None));
-                view.share(newest);
+                let mut view = CatalogSnapshot::clone(&self.view(None));
+                view.copy_shared_from(newest);
                 Ok(view)
             }
             Some(database) if database.catalog != root => builtin::add(
@@ -86,8 +81,8 @@ impl Catalog {
     }
 
     /// Whether this catalog belongs to a replica.
-    pub fn follows(&self) -> bool {
-        self.joint.pairing.is_some()
+    pub fn is_replica(&self) -> bool {
+        self.shared.visibility_lock.is_some()
     }
 
     /// Takes a statement's snapshot on a replica. Returns false instead if the catalog no longer has the given `version`.
@@ -97,22 +92,22 @@ impl Catalog {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                 .hint("You can use REPEATABLE READ instead."));
         }
-        let _both = self.joint.pairing.as_ref().map(RwLock::read);
+        let _both = self.shared.visibility_lock.as_ref().map(RwLock::read);
         if self.version(Some(txn)) != version {
             return Ok(false);
         }
-        if txn.isolation().keeps_snapshot() && txn.attached::<Kept>().is_none() {
-            txn.attach(Box::new(Kept(self.state.committed.read().clone())));
+        if txn.isolation().keeps_snapshot() && txn.attached::<PinnedCatalog>().is_none() {
+            txn.attach(Box::new(PinnedCatalog(self.state.committed.read().clone())));
         }
         txn.begin_statement();
         // The writer may have advanced the sequences since their values were cached.
-        self.sequences.forget();
+        self.sequences.clear_cache();
         Ok(true)
     }
 }
 
 /// Returns the recovery conflict error for a statement that needs row versions that the writer has removed.
-pub fn conflict() -> SqlError {
+pub fn recovery_conflict() -> SqlError {
     let message = "canceling statement due to conflict with recovery";
     SqlError::new(sqlstate::SERIALIZATION_FAILURE, message)
         .detail("User query might have needed to see row versions that must be removed.")

@@ -13,7 +13,7 @@ pub struct RowBatch {
 
 /// The progress of an interrupted [`RowBatch::sift`].
 #[derive(Debug, Default)]
-pub struct Sifted {
+pub struct RetainProgress {
     asked: usize,
     kept: usize,
 }
@@ -97,9 +97,9 @@ impl RowBatch {
     }
 
     /// Like `retain`, but stops when the task's time slice ends. It then returns false, and the next call resumes from `sifted`.
-    pub fn sift<E>(
+    pub fn retain_resumable<E>(
         &mut self,
-        sifted: &mut Sifted,
+        sifted: &mut RetainProgress,
         mut keep: impl FnMut(&[Datum]) -> Result<bool, E>,
     ) -> Result<bool, E> {
         let mut pace = Pace::default();

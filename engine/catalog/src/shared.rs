@@ -11,20 +11,24 @@ use parking_lot::{Mutex, RwLock};
 use sextant_redo::Lsn;
 
 use super::State;
-use super::model::{CatalogView, Change};
+use super::model::{CatalogSnapshot, Change};
 
 /// The state shared by all open catalogs of a volume.
-pub(super) struct Joint {
+pub(super) struct SharedCatalog {
     next_oid: AtomicU32,
     /// The open catalogs. The lock also serializes the commits that change them.
     open: Mutex<Vec<Weak<State>>>,
     /// On a replica, the lock held while the visible LSN and the catalogs advance together.
-    pub(super) pairing: Option<RwLock<()>>,
+    pub(super) visibility_lock: Option<RwLock<()>>,
 }
 
-impl Joint {
-    pub(super) fn new(pairing: Option<RwLock<()>>) -> Arc<Joint> {
-        Arc::new(Joint { next_oid: AtomicU32::new(0), open: Mutex::default(), pairing })
+impl SharedCatalog {
+    pub(super) fn new(pairing: Option<RwLock<()>>) -> Arc<SharedCatalog> {
+        Arc::new(SharedCatalog {
+            next_oid: AtomicU32::new(0),
+            open: Mutex::default(),
+            visibility_lock: pairing,
+        })
     }
 
     pub(super) fn fresh_oid(&self) -> u32 {
@@ -32,19 +36,19 @@ impl Joint {
     }
 
     /// Registers a newly loaded catalog, whose OIDs are all below `next_oid`.
-    pub(super) fn enter(&self, state: &Arc<State>, next_oid: u32) {
+    pub(super) fn register(&self, state: &Arc<State>, next_oid: u32) {
         self.next_oid.fetch_max(next_oid, Ordering::Relaxed);
         let mut open = self.open.lock();
         open.retain(|other| other.strong_count() > 0);
         if let Some(other) = open.iter().find_map(Weak::upgrade) {
             let mut committed = state.committed.write();
-            Arc::make_mut(&mut committed).share(&other.committed.read());
+            Arc::make_mut(&mut committed).copy_shared_from(&other.committed.read());
         }
         open.push(Arc::downgrade(state));
     }
 
     /// Returns the committed snapshot of every open catalog.
-    pub(super) fn views(&self) -> Vec<Arc<CatalogView>> {
+    pub(super) fn views(&self) -> Vec<Arc<CatalogSnapshot>> {
         self.open
             .lock()
             .iter()
@@ -68,9 +72,9 @@ impl Joint {
 
 impl State {
     fn publish<'a>(&self, changes: impl Iterator<Item = &'a Change>, lsn: Lsn) {
-        let mut view = CatalogView::clone(&self.committed.read());
+        let mut view = CatalogSnapshot::clone(&self.committed.read());
         for change in changes {
-            view.apply(&change.settled());
+            view.apply(&change.as_committed());
         }
         view.version = super::fresh_version();
         let version = view.version;

@@ -2,7 +2,7 @@
 
 use sextant_tables::table::{MAX_ROW, RowBytes, RowId};
 use sextant_tables::txn::Transaction;
-use sextant_values::large::{LargeRef, Place};
+use sextant_values::large::{LargeRef, LargeValueLocation};
 use sextant_values::row::has_large;
 use sextant_values::{Datum, SqlError, SqlResult, large};
 
@@ -71,9 +71,9 @@ async fn encode_keeping(
     if let Some(bytes) = table.store.newest_bytes(id).await?
         && has_large(&bytes)
     {
-        let places = large::places(&bytes).ok_or_else(|| SqlError::corrupt("a row's large values"))?;
+        let places = large::large_columns(&bytes).ok_or_else(|| SqlError::corrupt("a row's large values"))?;
         for (column, place) in places {
-            if let Place::Elsewhere(at) = place
+            if let LargeValueLocation::Elsewhere(at) = place
                 && old.get(column) == new.get(column)
             {
                 kept.push((column, at));

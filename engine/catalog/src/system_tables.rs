@@ -462,7 +462,7 @@ pub(crate) static PG_LARGEOBJECT_METADATA: SystemTable = SystemTable {
 };
 
 /// Whether a system table holds user data, and so is read on demand instead of being loaded with the catalog.
-pub fn is_read_apart(oid: u32) -> bool {
+pub fn is_read_on_demand(oid: u32) -> bool {
     oid == PG_LARGEOBJECT.oid || oid == PG_LARGEOBJECT_METADATA.oid
 }
 
@@ -497,14 +497,14 @@ pub(crate) static PG_SHDESCRIPTION: SystemTable = SystemTable {
 };
 
 /// The system tables that are created together with a volume's second database.
-pub(crate) static OF_SEVERAL: [&SystemTable; 2] = [&PG_DATABASE, &PG_SHDESCRIPTION];
+pub(crate) static MULTI_DATABASE_TABLES: [&SystemTable; 2] = [&PG_DATABASE, &PG_SHDESCRIPTION];
 
 /// The system tables that all databases share. Every database's catalog points to the same trees for them.
 pub(crate) static SHARED: [&SystemTable; 5] =
     [&PG_AUTHID, &PG_AUTH_MEMBERS, &PG_DB_ROLE_SETTING, &PG_DATABASE, &PG_SHDESCRIPTION];
 
 /// Returns the system tables of which each database has its own copy.
-pub(crate) fn own() -> impl Iterator<Item = &'static SystemTable> {
+pub(crate) fn per_database_tables() -> impl Iterator<Item = &'static SystemTable> {
     ALL.into_iter().filter(|table| !SHARED.iter().any(|shared| shared.oid == table.oid))
 }
 
@@ -537,7 +537,7 @@ pub static ALL: [&SystemTable; 23] = [
 
 /// Returns the system tables that were added after the first format version, and that an older volume may lack. They are at the
 /// end of [`ALL`].
-pub(crate) fn added() -> &'static [&'static SystemTable] {
+pub(crate) fn added_after_first_format() -> &'static [&'static SystemTable] {
     &ALL[8..]
 }
 

@@ -23,16 +23,16 @@ impl QueryLayer for NoQueryLayer {
         _: &str,
         _: &str,
         _: &[ColumnInfo],
-        _: &Arc<CatalogView>,
+        _: &Arc<CatalogSnapshot>,
     ) -> SqlResult<BoundRowExpr> {
         unreachable!()
     }
 
-    fn bind_operator(&self, _: &str, _: SqlType, _: &Arc<CatalogView>) -> SqlResult<Box<dyn RowExpr>> {
+    fn bind_operator(&self, _: &str, _: SqlType, _: &Arc<CatalogSnapshot>) -> SqlResult<Box<dyn RowExpr>> {
         unreachable!()
     }
 
-    fn view_columns(&self, _: &Query, _: &Arc<CatalogView>) -> SqlResult<Vec<ColumnInfo>> {
+    fn view_columns(&self, _: &Query, _: &Arc<CatalogSnapshot>) -> SqlResult<Vec<ColumnInfo>> {
         unreachable!()
     }
 
@@ -265,10 +265,10 @@ async fn unlist(catalog: &Catalog, gone: &SystemTable) {
 
 #[tokio::test]
 async fn a_volume_that_is_older_than_system_tables_is_given_them() {
-    for older in 0..system_tables::added().len() {
+    for older in 0..system_tables::added_after_first_format().len() {
         let store = MemoryStore::new();
         let catalog = open(store.clone()).await;
-        for added in &system_tables::added()[older..] {
+        for added in &system_tables::added_after_first_format()[older..] {
             unlist(&catalog, added).await;
         }
         for _ in 0..2 {

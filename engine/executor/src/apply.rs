@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_query::bind::JoinKind;
-use sextant_query::plan::{Apply, Plan, Watch};
+use sextant_query::plan::{Apply, Instrumentation, Plan};
 use sextant_values::{Datum, SqlResult};
 
 use super::Cx;
@@ -15,7 +15,7 @@ pub struct ApplyNode {
     apply: Arc<Apply>,
     left: Node,
     right: Arc<Plan>,
-    watch: Option<Watch>,
+    watch: Option<Instrumentation>,
     /// The current batch of left rows. `row` is the index of the row for which the right side is running.
     batch: RowBatch,
     row: usize,
@@ -30,13 +30,18 @@ struct Running {
 }
 
 impl ApplyNode {
-    pub(super) fn new(left: Node, right: Arc<Plan>, apply: Arc<Apply>, watch: Option<&Watch>) -> ApplyNode {
+    pub(super) fn new(
+        left: Node,
+        right: Arc<Plan>,
+        apply: Arc<Apply>,
+        watch: Option<&Instrumentation>,
+    ) -> ApplyNode {
         let (batch, watch) = (RowBatch::new(0), watch.cloned());
         ApplyNode { apply, left, right, watch, batch, row: 0, running: None }
     }
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
-        let gives_left = self.apply.kind.gives_left();
+        let gives_left = self.apply.kind.outputs_left_only();
         let right_width = if gives_left { 0 } else { self.apply.right_width };
         let mut out = RowBatch::new(self.apply.left_width + right_width);
         while out.len() < BATCH {
@@ -53,14 +58,14 @@ impl ApplyNode {
                 None => {
                     let args = &self.apply.args;
                     let args = cx.compute(&mut |eval| values_of(args, left, eval)).await?;
-                    let mut node = Node::watched(&self.right, self.watch.as_ref());
+                    let mut node = Node::instrumented(&self.right, self.watch.as_ref());
                     if gives_left {
-                        node.want_one();
+                        node.hint_one_row();
                     }
                     self.running.insert(Running { args, node, matched: false })
                 }
             };
-            let mut inner = Cx { outer: &running.args, ..cx.part() };
+            let mut inner = Cx { outer: &running.args, ..cx.reborrow() };
             let found = running.node.next_boxed(&mut inner).await?;
             running.matched |= found.is_some();
             // Semi and anti joins return no right columns, so they stop after the first match.

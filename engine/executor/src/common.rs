@@ -5,27 +5,27 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
-use sextant_query::bind::CommonQuery;
+use sextant_query::bind::Cte;
 use sextant_query::expr::Expr;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
 
 use super::Cx;
 use super::node::{Node, values_of};
-use super::spill::{Spool, Stored, StoredRows, budget, held};
+use super::spill::{SpilledRowReader, SpilledRun, Spool, budget, row_size};
 
 /// The cached rows of a CTE, shared by its readers.
-pub(crate) struct SharedRows {
+pub(crate) struct CteRows {
     /// The values of the outer references for which the CTE runs.
     args: Vec<Datum>,
-    kept: Mutex<Kept>,
+    kept: Mutex<CteBuffer>,
 }
 
-struct Kept {
+struct CteBuffer {
     /// The plan node that produces the remaining rows.
     source: Option<Box<Node>>,
     /// The chunks of rows that have spilled to temporary files.
-    stored: Vec<Stored>,
+    stored: Vec<SpilledRun>,
     /// The rows that follow the spilled chunks.
     memory: Vec<RowBatch>,
     budget: Option<Budget>,
@@ -34,26 +34,26 @@ struct Kept {
 /// The place from which a reader gets its next rows.
 enum Found {
     Batch(RowBatch),
-    Stored(Stored),
+    Stored(SpilledRun),
     /// The reader has consumed all cached rows and must run the CTE further.
     Source(Box<Node>),
     End,
 }
 
-impl SharedRows {
-    pub(crate) fn new(source: Node, args: Vec<Datum>) -> SharedRows {
+impl CteRows {
+    pub(crate) fn new(source: Node, args: Vec<Datum>) -> CteRows {
         let source = Some(Box::new(source));
-        let kept = Kept { source, stored: Vec::new(), memory: Vec::new(), budget: None };
-        SharedRows { args, kept: Mutex::new(kept) }
+        let kept = CteBuffer { source, stored: Vec::new(), memory: Vec::new(), budget: None };
+        CteRows { args, kept: Mutex::new(kept) }
     }
 
     /// Reads the next batch of the CTE and caches it.
     async fn read_on(&self, mut source: Box<Node>, cx: &mut Cx<'_>) -> SqlResult<()> {
-        let mut inner = Cx { outer: &self.args, instead: &[], ..cx.part() };
+        let mut inner = Cx { outer: &self.args, epq_rows: &[], ..cx.reborrow() };
         let Some(batch) = source.next_boxed(&mut inner).await? else { return Ok(()) };
         let overflowing = {
             let mut kept = self.kept.lock();
-            let held: usize = batch.rows().map(held).sum();
+            let held: usize = batch.rows().map(row_size).sum();
             kept.source = Some(source);
             kept.memory.push(batch);
             let budget = kept.budget.get_or_insert_with(|| budget(cx));
@@ -76,22 +76,22 @@ impl SharedRows {
 }
 
 /// The executor node that scans a shared CTE.
-pub struct CommonNode {
-    query: Arc<CommonQuery>,
+pub struct CteScanNode {
+    query: Arc<Cte>,
     args: Arc<Vec<Expr>>,
-    rows: Option<Arc<SharedRows>>,
+    rows: Option<Arc<CteRows>>,
     /// The index of the chunk being read. `batch` is the next batch if the chunk is in memory, and `read` counts the rows read
     /// from the chunk.
     part: usize,
     batch: usize,
     read: usize,
     /// The reader of a spilled chunk, and the number of rows to skip because they were already read from memory.
-    file: Option<(StoredRows, usize)>,
+    file: Option<(SpilledRowReader, usize)>,
 }
 
-impl CommonNode {
-    pub(super) fn new(query: Arc<CommonQuery>, args: Arc<Vec<Expr>>) -> CommonNode {
-        CommonNode { query, args, rows: None, part: 0, batch: 0, read: 0, file: None }
+impl CteScanNode {
+    pub(super) fn new(query: Arc<Cte>, args: Arc<Vec<Expr>>) -> CteScanNode {
+        CteScanNode { query, args, rows: None, part: 0, batch: 0, read: 0, file: None }
     }
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
@@ -100,14 +100,14 @@ impl CommonNode {
             None => {
                 let args = &self.args;
                 let values = cx.compute(&mut |eval| values_of(args, &[], eval)).await?;
-                let remembered = cx.remembered()?;
+                let remembered = cx.subplan_cache()?;
                 let new = || {
-                    SharedRows::new(
-                        Node::watched(self.query.plan(), remembered.watch.as_ref()),
+                    CteRows::new(
+                        Node::instrumented(self.query.plan(), remembered.watch.as_ref()),
                         values.clone(),
                     )
                 };
-                let rows = remembered.common(&self.query, &values, new);
+                let rows = remembered.cte_rows(&self.query, &values, new);
                 self.rows.insert(rows).clone()
             }
         };
@@ -145,7 +145,7 @@ impl CommonNode {
         }
     }
 
-    fn find(&self, rows: &SharedRows) -> Found {
+    fn find(&self, rows: &CteRows) -> Found {
         let mut kept = rows.kept.lock();
         if let Some(stored) = kept.stored.get(self.part) {
             return Found::Stored(stored.clone());

@@ -6,25 +6,25 @@ use sextant_catalog::RowBatch;
 use sextant_values::{Datum, SqlResult};
 
 use super::node::Node;
-use super::{Cx, StandIn};
+use super::{Cx, EpqTuple};
 
 /// The executor node that replays a copied row during an EvalPlanQual recheck, and otherwise passes its input through.
-pub struct CopiedNode {
+pub struct RowMarkCopyNode {
     input: Node,
     alias: String,
     is_done: bool,
 }
 
-impl CopiedNode {
-    pub(super) fn new(input: Node, alias: String) -> CopiedNode {
-        CopiedNode { input, alias, is_done: false }
+impl RowMarkCopyNode {
+    pub(super) fn new(input: Node, alias: String) -> RowMarkCopyNode {
+        RowMarkCopyNode { input, alias, is_done: false }
     }
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
-        let Some(instead) = cx.instead.iter().find(|instead| instead.alias == self.alias) else {
+        let Some(instead) = cx.epq_rows.iter().find(|instead| instead.alias == self.alias) else {
             return self.input.next_boxed(cx).await;
         };
-        let StandIn::Copy(Some(whole)) = &instead.row else { return Ok(None) };
+        let EpqTuple::Copy(Some(whole)) = &instead.row else { return Ok(None) };
         if std::mem::replace(&mut self.is_done, true) {
             return Ok(None);
         }

@@ -10,7 +10,7 @@ use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::Cx;
 use super::node::{Node, put_row_key};
-use super::spill::{LEVELS, Partitions, Source, Stored, hash_budget, hash_budget_at};
+use super::spill::{LEVELS, Partitions, Source, SpilledRun, hash_budget, hash_budget_at};
 
 /// The memory overhead of a hash set entry, in bytes.
 const OVERHEAD: usize = 48;
@@ -24,7 +24,7 @@ pub struct DistinctNode {
     budget: Option<Budget>,
     level: u32,
     partitions: Option<Partitions>,
-    stored: Vec<Stored>,
+    stored: Vec<SpilledRun>,
     width: usize,
 }
 

@@ -4,21 +4,21 @@ use std::time::{Duration, Instant};
 
 use sextant_catalog::RowBatch;
 use sextant_query::parse::explain::ExplainOptions;
-use sextant_query::plan::{Plan, Shown, Value, Watch, millis};
+use sextant_query::plan::{ExplainOutput, Instrumentation, Plan, Value, millis};
 use sextant_values::{Datum, SqlResult};
 
-use crate::subquery::Before;
-use crate::{Change, Cx, Node, Remembered};
+use crate::subquery::InitPlans;
+use crate::{Cx, ModifyTable, Node, SubplanCache};
 
 /// The statement under EXPLAIN: a query or a data modification.
-pub enum Explained {
+pub enum ExplainTarget {
     Query(Plan),
-    Change(Box<Change>),
+    Change(Box<ModifyTable>),
 }
 
 /// A planned EXPLAIN.
 pub struct Explain {
-    pub explained: Explained,
+    pub explained: ExplainTarget,
     pub options: ExplainOptions,
     /// The planning time of the explained statement.
     pub planning: Duration,
@@ -26,26 +26,26 @@ pub struct Explain {
 
 impl Explain {
     /// Returns the output rows of EXPLAIN. With ANALYZE, the statement is run first.
-    pub async fn rows(&self, before: &Before, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
-        let watch = self.options.analyze.then(|| Watch::new(self.options.timing, &cx.db.spill));
+    pub async fn rows(&self, before: &InitPlans, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
+        let watch = self.options.analyze.then(|| Instrumentation::new(self.options.timing, &cx.db.spill));
         let began = Instant::now();
         if let Some(watch) = &watch {
-            let remembered = Remembered::watched(watch);
-            let mut cx = Cx { remembered: Some(&remembered), ..cx.part() };
+            let remembered = SubplanCache::instrumented(watch);
+            let mut cx = Cx { subplan_cache: Some(&remembered), ..cx.reborrow() };
             self.run(before, &mut cx, watch).await?;
         }
         let took = began.elapsed();
-        let mut shown = Shown::new(watch.as_ref(), self.options.costs);
+        let mut shown = ExplainOutput::new(watch.as_ref(), self.options.costs);
         match &self.explained {
-            Explained::Query(plan) => shown.plan(plan),
-            Explained::Change(change) => change.explain(&mut shown),
+            ExplainTarget::Query(plan) => shown.plan(plan),
+            ExplainTarget::Change(change) => change.explain(&mut shown),
         }
         before.subqueries.iter().enumerate().for_each(|(n, subquery)| subquery.explain(n, &mut shown));
         let summary = self.summary(took);
         let mut batch = RowBatch::new(1);
         match self.options.format {
             Some(format) => {
-                let summary = summary.into_iter().map(|(name, ms)| (name, Value::Bare(ms))).collect();
+                let summary = summary.into_iter().map(|(name, ms)| (name, Value::Unquoted(ms))).collect();
                 batch.push([Datum::text(shown.structured(format, summary).as_str())]);
             }
             None => {
@@ -65,16 +65,16 @@ impl Explain {
         said.map(|(_, name, time)| (name, millis(time))).collect()
     }
 
-    async fn run(&self, before: &Before, cx: &mut Cx<'_>, watch: &Watch) -> SqlResult<()> {
+    async fn run(&self, before: &InitPlans, cx: &mut Cx<'_>, watch: &Instrumentation) -> SqlResult<()> {
         let (answers, made) = before.begin(cx, Some(watch)).await?;
-        let mut cx = Cx { subqueries: &answers, ..cx.part() };
+        let mut cx = Cx { subqueries: &answers, ..cx.reborrow() };
         match &self.explained {
-            Explained::Query(plan) => {
-                let mut node = Node::watched(plan, Some(watch));
+            ExplainTarget::Query(plan) => {
+                let mut node = Node::instrumented(plan, Some(watch));
                 while node.next(&mut cx).await?.is_some() {}
-                made.settle(&mut cx).await
+                made.run_queued(&mut cx).await
             }
-            Explained::Change(change) => change.run_watched(&mut cx, watch, made).await,
+            ExplainTarget::Change(change) => change.run_instrumented(&mut cx, watch, made).await,
         }
     }
 }

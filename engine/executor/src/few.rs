@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 
 use sextant_values::Datum;
 
-use super::spill::held;
+use super::spill::row_size;
 
 /// Inputs with more than `ROWS` rows or `BYTES` bytes use the general sorter instead.
 const ROWS: usize = 4096;
@@ -15,7 +15,7 @@ const BYTES: usize = 1 << 20;
 pub(super) type Entry = (Vec<u8>, Vec<Datum>);
 
 /// A sorter for small inputs that orders ties as PostgreSQL does.
-pub(super) struct Few {
+pub(super) struct SmallSorter {
     entries: Vec<Entry>,
     /// The number of leading rows that the caller needs.
     keep: usize,
@@ -25,10 +25,10 @@ pub(super) struct Few {
     bytes_most: usize,
 }
 
-impl Few {
+impl SmallSorter {
     /// Creates a sorter that returns the first `keep` rows and uses at most `memory` bytes.
-    pub(super) fn new(keep: usize, memory: usize) -> Few {
-        Few { entries: Vec::new(), keep, is_heap: false, bytes: 0, bytes_most: memory.min(BYTES) }
+    pub(super) fn new(keep: usize, memory: usize) -> SmallSorter {
+        SmallSorter { entries: Vec::new(), keep, is_heap: false, bytes: 0, bytes_most: memory.min(BYTES) }
     }
 
     /// Adds a row. Returns false if the input has become too large, in which case the caller must move [`Few::all`] to the general
@@ -36,13 +36,13 @@ impl Few {
     pub(super) fn push(&mut self, key: Vec<u8>, row: Vec<Datum>) -> bool {
         if self.is_heap {
             if key < self.entries[0].0 {
-                self.bytes += held(&row);
-                self.bytes -= held(&self.entries[0].1);
+                self.bytes += row_size(&row);
+                self.bytes -= row_size(&self.entries[0].1);
                 self.replace_top((key, row));
             }
             return self.bytes <= self.bytes_most;
         }
-        self.bytes += held(&row);
+        self.bytes += row_size(&row);
         self.entries.push((key, row));
         if self.keep > 0 && self.entries.len() / 2 >= self.keep && self.entries.len() > self.keep * 2 {
             self.become_heap();
@@ -56,7 +56,7 @@ impl Few {
     }
 
     /// Returns all entries, unsorted.
-    pub(super) fn all(self) -> Vec<Entry> {
+    pub(super) fn into_unsorted(self) -> Vec<Entry> {
         self.entries
     }
 
@@ -89,7 +89,7 @@ impl Few {
                 self.replace_top(entry);
             }
         }
-        self.bytes = self.entries.iter().map(|(_, row)| held(row)).sum();
+        self.bytes = self.entries.iter().map(|(_, row)| row_size(row)).sum();
     }
 
     fn insert(&mut self, entry: Entry) {
@@ -261,7 +261,7 @@ mod tests {
 
     #[test]
     fn the_first_of_many_are_kept() {
-        let mut few = Few::new(3, usize::MAX);
+        let mut few = SmallSorter::new(3, usize::MAX);
         for n in (0..50_u16).map(|n| (n * 7 % 50) as u8) {
             assert!(few.push(vec![n], row(i32::from(n))));
         }
@@ -273,7 +273,7 @@ mod tests {
     #[test]
     fn equal_rows_are_where_postgresql_has_them() {
         let sorted = |keep| {
-            let mut few = Few::new(keep, usize::MAX);
+            let mut few = SmallSorter::new(keep, usize::MAX);
             (0..10_u8).for_each(|n| assert!(few.push(vec![n % 4], row(i32::from(n)))));
             shown(few.sorted())
         };

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
-use sextant_query::expr::{EvalCx, RowsItem, RowsSource};
+use sextant_query::expr::{EvalCx, FunctionScanItem, RowsSource};
 use sextant_tables::turn;
 use sextant_tables::turn::Pace;
 use sextant_values::functions::Rows;
@@ -22,24 +22,24 @@ struct Running(Vec<Option<Source>>);
 /// The source of the rows of one set-returning function.
 enum Source {
     /// A built-in function. The mutex is never locked; it only makes the node `Sync`, since one thread uses it at a time.
-    Made(Mutex<Rows>),
+    BuiltIn(Mutex<Rows>),
     /// A user-defined function: the current batch of its rows, and the remaining rows.
-    Given(VecDeque<Vec<Datum>>, Box<ReturnedRows>),
+    UserDefined(VecDeque<Vec<Datum>>, Box<ReturnedRows>),
 }
 
 impl Running {
-    fn begin(items: &[RowsItem], row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Running> {
-        let begin = |item: &RowsItem| Ok(Some(Source::Made(Mutex::new(item.begin(row, eval)?))));
+    fn begin(items: &[FunctionScanItem], row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Running> {
+        let begin = |item: &FunctionScanItem| Ok(Some(Source::BuiltIn(Mutex::new(item.begin(row, eval)?))));
         items.iter().map(begin).collect::<SqlResult<_>>().map(Running)
     }
 
     /// Starts the functions like `begin`, but also supports user-defined functions, which run asynchronously.
-    async fn begin_waiting(items: &[RowsItem], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Running> {
+    async fn begin_waiting(items: &[FunctionScanItem], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Running> {
         let mut sources = Vec::with_capacity(items.len());
         for item in items {
             let RowsSource::Routine(call, declared) = &item.source else {
                 let rows = cx.compute(&mut |eval| item.begin(row, eval)).await?;
-                sources.push(Some(Source::Made(Mutex::new(rows))));
+                sources.push(Some(Source::BuiltIn(Mutex::new(rows))));
                 continue;
             };
             let args = cx.compute(&mut |eval| call.arguments(row, eval)).await?;
@@ -48,7 +48,7 @@ impl Running {
                 continue;
             }
             let rows = cx.routines.rows(&call.callee, args, declared.as_ref(), cx).await?;
-            sources.push(Some(Source::Given(VecDeque::new(), Box::new(rows))));
+            sources.push(Some(Source::UserDefined(VecDeque::new(), Box::new(rows))));
         }
         Ok(Running(sources))
     }
@@ -56,7 +56,7 @@ impl Running {
     /// Fetches the next batch for each user-defined function whose current batch is used up.
     async fn fetch(&mut self) -> SqlResult<()> {
         for source in self.0.iter_mut().flatten() {
-            if let Source::Given(at_hand, rows) = source
+            if let Source::UserDefined(at_hand, rows) = source
                 && at_hand.is_empty()
                 && let Some(batch) = rows.next().await?
             {
@@ -67,12 +67,12 @@ impl Running {
     }
 
     /// Appends the next values of every function. Returns false and appends nothing when all functions have ended.
-    fn put_next(&mut self, items: &[RowsItem], out: &mut Vec<Datum>) -> SqlResult<bool> {
+    fn put_next(&mut self, items: &[FunctionScanItem], out: &mut Vec<Datum>) -> SqlResult<bool> {
         let (start, mut has_row) = (out.len(), false);
         for (running, item) in self.0.iter_mut().zip(items) {
             let next = match running.as_mut() {
-                Some(Source::Made(rows)) => rows.get_mut().next().transpose()?,
-                Some(Source::Given(at_hand, _)) => at_hand.pop_front(),
+                Some(Source::BuiltIn(rows)) => rows.get_mut().next().transpose()?,
+                Some(Source::UserDefined(at_hand, _)) => at_hand.pop_front(),
                 None => None,
             };
             match next {
@@ -93,19 +93,19 @@ impl Running {
     }
 }
 
-fn has_routine(items: &[RowsItem]) -> bool {
+fn has_routine(items: &[FunctionScanItem]) -> bool {
     items.iter().any(|item| matches!(item.source, RowsSource::Routine(..)))
 }
 
 /// Tracks the row, byte and time limits of an output batch.
-struct Room {
+struct BatchLimits {
     pace: Pace,
     bytes: usize,
 }
 
-impl Room {
-    fn new() -> Room {
-        Room { pace: Pace::default(), bytes: 0 }
+impl BatchLimits {
+    fn new() -> BatchLimits {
+        BatchLimits { pace: Pace::default(), bytes: 0 }
     }
 
     fn is_there(&mut self, out: &RowBatch) -> bool {
@@ -118,7 +118,7 @@ impl Room {
 
 /// The executor node for set-returning functions in FROM.
 pub struct FunctionsNode {
-    items: Arc<Vec<RowsItem>>,
+    items: Arc<Vec<FunctionScanItem>>,
     ordinality: bool,
     width: usize,
     running: Option<Running>,
@@ -126,8 +126,8 @@ pub struct FunctionsNode {
 }
 
 impl FunctionsNode {
-    pub(super) fn new(items: Arc<Vec<RowsItem>>, ordinality: bool) -> FunctionsNode {
-        let width = items.iter().map(RowsItem::width).sum::<usize>() + usize::from(ordinality);
+    pub(super) fn new(items: Arc<Vec<FunctionScanItem>>, ordinality: bool) -> FunctionsNode {
+        let width = items.iter().map(FunctionScanItem::width).sum::<usize>() + usize::from(ordinality);
         FunctionsNode { items, ordinality, width, running: None, count: 0 }
     }
 
@@ -143,7 +143,7 @@ impl FunctionsNode {
                 self.running.insert(running)
             }
         };
-        let (mut out, mut room) = (RowBatch::new(self.width), Room::new());
+        let (mut out, mut room) = (RowBatch::new(self.width), BatchLimits::new());
         loop {
             running.fetch().await?;
             let has_row = out.push_with(|data| {
@@ -164,7 +164,7 @@ impl FunctionsNode {
 /// The executor node that runs the set-returning functions of a select list for each input row.
 pub struct ProjectSetNode {
     input: Node,
-    sets: Arc<Vec<RowsItem>>,
+    sets: Arc<Vec<FunctionScanItem>>,
     /// The current input batch. `row` is the index of the row for which the functions are running.
     batch: RowBatch,
     row: usize,
@@ -172,7 +172,7 @@ pub struct ProjectSetNode {
 }
 
 impl ProjectSetNode {
-    pub(super) fn new(input: Node, sets: Arc<Vec<RowsItem>>) -> ProjectSetNode {
+    pub(super) fn new(input: Node, sets: Arc<Vec<FunctionScanItem>>) -> ProjectSetNode {
         ProjectSetNode { input, sets, batch: RowBatch::new(0), row: 0, running: None }
     }
 
@@ -190,13 +190,13 @@ impl ProjectSetNode {
             if !out.is_empty() {
                 return Ok(Some(out));
             }
-            turn::give_way().await;
+            turn::yield_if_due().await;
         }
     }
 
     /// Fills `out` like `fill`, but also supports user-defined functions, which run asynchronously.
     async fn fill_waiting(&mut self, cx: &mut Cx<'_>, out: &mut RowBatch) -> SqlResult<()> {
-        let mut room = Room::new();
+        let mut room = BatchLimits::new();
         while self.row < self.batch.len() && room.is_there(out) {
             let row = self.batch.row(self.row);
             let running = match &mut self.running {
@@ -218,7 +218,7 @@ impl ProjectSetNode {
 
     /// Appends output rows until `out` is full or the current input batch is used up.
     fn fill(&mut self, eval: &EvalCx<'_>, out: &mut RowBatch) -> SqlResult<()> {
-        let mut room = Room::new();
+        let mut room = BatchLimits::new();
         while self.row < self.batch.len() && room.is_there(out) {
             let row = self.batch.row(self.row);
             let running = match &mut self.running {

@@ -8,11 +8,11 @@ use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::spill::{Budget, SpillFile};
 use sextant_values::{Datum, SqlResult};
 
-use super::spill::{Stored, budget_of, held, store};
+use super::spill::{SpilledRun, budget_of, row_size, store};
 
 /// How many of its past rows a cursor retains.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Keeping {
+pub enum CursorRetention {
     /// Only the latest batch is retained.
     Last,
     /// All rows are retained while they fit in memory; after that, only the latest batch.
@@ -31,12 +31,12 @@ struct Chunk {
 
 enum Place {
     Memory(RowBatch),
-    Disk(Stored),
+    Disk(SpilledRun),
 }
 
 /// The rows that a cursor has fetched so far.
-pub struct KeptRows {
-    keeping: Keeping,
+pub struct CursorRows {
+    keeping: CursorRetention,
     chunks: Vec<Chunk>,
     count: u64,
     budget: Budget,
@@ -47,11 +47,11 @@ pub struct KeptRows {
     in_memory: usize,
 }
 
-impl KeptRows {
+impl CursorRows {
     #[must_use]
-    pub fn new(db: &Arc<OpenDatabase>, ctx: &SessionContext, keeping: Keeping) -> KeptRows {
+    pub fn new(db: &Arc<OpenDatabase>, ctx: &SessionContext, keeping: CursorRetention) -> CursorRows {
         let budget = budget_of(&db.spill, ctx);
-        KeptRows { keeping, chunks: Vec::new(), count: 0, budget, file: None, read: None, in_memory: 0 }
+        CursorRows { keeping, chunks: Vec::new(), count: 0, budget, file: None, read: None, in_memory: 0 }
     }
 
     /// Returns the number of rows added so far, including discarded ones.
@@ -68,27 +68,27 @@ impl KeptRows {
 
     /// Retains all current and future rows from now on.
     pub fn keep_all(&mut self) {
-        self.keeping = Keeping::All;
+        self.keeping = CursorRetention::All;
     }
 
     /// Appends a batch, then discards or spills older rows if necessary.
     pub async fn push(&mut self, rows: RowBatch) -> SqlResult<()> {
-        if self.keeping == Keeping::Last {
+        if self.keeping == CursorRetention::Last {
             self.chunks.clear();
         }
-        let bytes: usize = rows.rows().map(held).sum();
+        let bytes: usize = rows.rows().map(row_size).sum();
         let (first, len, width) = (self.count, rows.len(), rows.width());
         self.count += len as u64;
         self.chunks.push(Chunk { first, len, width, rows: Place::Memory(rows) });
-        if self.keeping == Keeping::Last {
+        if self.keeping == CursorRetention::Last {
             return Ok(());
         }
         self.budget.take(bytes);
         if !self.budget.is_full() {
             return Ok(());
         }
-        if self.keeping == Keeping::InMemory {
-            self.keeping = Keeping::Last;
+        if self.keeping == CursorRetention::InMemory {
+            self.keeping = CursorRetention::Last;
             self.chunks.drain(..self.chunks.len() - 1);
             self.budget.give(usize::MAX);
             return Ok(());
@@ -99,7 +99,7 @@ impl KeptRows {
         };
         for chunk in &mut self.chunks[self.in_memory..] {
             if let Place::Memory(rows) = &chunk.rows {
-                let bytes: usize = rows.rows().map(held).sum();
+                let bytes: usize = rows.rows().map(row_size).sum();
                 chunk.rows = Place::Disk(store(&file, rows).await?);
                 self.budget.give(bytes);
             }
@@ -127,7 +127,7 @@ impl KeptRows {
     }
 }
 
-async fn read(stored: &Stored, (width, len): (usize, usize)) -> SqlResult<RowBatch> {
+async fn read(stored: &SpilledRun, (width, len): (usize, usize)) -> SqlResult<RowBatch> {
     let (mut all, mut rows) = (RowBatch::new(width), stored.read(width, usize::MAX));
     while all.len() < len
         && let Some(some) = rows.next().await?

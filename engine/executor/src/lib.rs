@@ -55,21 +55,21 @@ mod window;
 use std::cell::RefCell;
 use std::sync::Arc;
 
-pub use kept_rows::{Keeping, KeptRows};
-pub use modify::constraints::{ApplyRules, check_not_null, check_row};
-pub use modify::dml::Change;
-pub use modify::foreign_keys::{is_there, key_to_ask, must_not_be_needed};
+pub use kept_rows::{CursorRetention, CursorRows};
+pub use modify::constraints::{EnforceConstraints, check_not_null, check_row};
+pub use modify::dml::ModifyTable;
+pub use modify::foreign_keys::{check_key_visible, check_not_referenced, referenced_key};
 pub use modify::instead::InsteadOf;
-pub use modify::refresh::become_rows;
-pub use modify::returned::{Returned, ReturnedRows};
-pub use modify::statement::Unsettled;
+pub use modify::refresh::refresh_concurrently;
+pub use modify::returned::{ReturnedRows, ReturnedRowsBuilder};
+pub use modify::statement::PendingCteEvents;
 pub use modify::triggers::{ChangedRow, FireTriggers};
 pub use node::Node;
-pub use remembered::Remembered;
-use sextant_query::bind::CommonQuery;
+pub use remembered::SubplanCache;
+use sextant_query::bind::Cte;
 use sextant_query::expr::{
-    Answer, CALL_OF_EXPORT, CALL_OF_ID, CALL_OF_RUNNING, Drawn, EvalCx, SubplanResults, Wanted, bytes_of,
-    call_of_crypt, call_of_object,
+    ASSIGNED_XID_MEMO_KEY, CURRENT_SNAPSHOT_MEMO_KEY, EXPORT_SNAPSHOT_MEMO_KEY, EvalCx, PendingCall,
+    SubplanResults, SubqueryResult, VolatileMemo, bytes_of, crypt_memo_key, large_object_memo_key,
 };
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::spill::Spill;
@@ -77,13 +77,13 @@ use sextant_tables::table::RowId;
 use sextant_tables::turn;
 use sextant_tables::txn::{Running, Snapshot, Transaction};
 use sextant_values::crypt::crypt;
-use sextant_values::xid::{SeenIds, xid8};
+use sextant_values::xid::{PgSnapshot, xid8};
 use sextant_values::{Datum, Record, SqlError, SqlResult};
 use sextant_volume::BoxFuture;
 pub(crate) use spill::hash_budget;
-pub use vectorized::allow_processors;
+pub use vectorized::set_max_processors;
 
-use self::common::SharedRows;
+use self::common::CteRows;
 use self::routines::Routines;
 
 /// The execution context of a running statement.
@@ -95,27 +95,27 @@ pub struct Cx<'a> {
     pub routines: &'static dyn Routines,
     pub params: &'a [Datum],
     /// The results of the uncorrelated subqueries, which ran before the main plan.
-    pub subqueries: &'a [Answer],
+    pub subqueries: &'a [SubqueryResult],
     /// The values of the outer references of the subquery being executed.
     pub outer: &'a [Datum],
     /// The statement's cache of subquery and CTE results, or `None` if it has no subqueries.
-    pub remembered: Option<&'a Remembered>,
+    pub subplan_cache: Option<&'a SubplanCache>,
     /// The temporary storage for rows that do not fit in memory.
     pub spill: &'a Arc<Spill>,
     /// The rows that replace whole tables while a concurrently updated row is rechecked (EvalPlanQual).
-    pub instead: &'a [Instead],
+    pub epq_rows: &'a [EpqRow],
     /// Whether the statement has a data-modifying CTE, whose changed rows other parts of the statement may encounter.
-    pub changes_in_with: bool,
+    pub has_modifying_cte: bool,
 }
 
 /// The single row that replaces the FROM item `alias` during an EvalPlanQual recheck.
-pub struct Instead {
+pub struct EpqRow {
     pub alias: String,
-    pub row: StandIn,
+    pub row: EpqTuple,
 }
 
 /// The row that an EvalPlanQual recheck uses for a FROM item. `None` means that the item contributed no row.
-pub enum StandIn {
+pub enum EpqTuple {
     /// A table row: the table's OID, the row id and the encoded row version.
     Version(Option<(u32, RowId, Vec<u8>)>),
     /// A copy of the row of a FROM item that has no row ids, such as a function.
@@ -126,7 +126,7 @@ pub enum StandIn {
 enum Attempt<T> {
     Done(T),
     /// The evaluation needs this asynchronous call and must then be retried.
-    Wait(Wanted),
+    Wait(PendingCall),
 }
 
 impl<'a> Cx<'a> {
@@ -147,15 +147,15 @@ impl<'a> Cx<'a> {
             params: &[],
             subqueries: &[],
             outer: &[],
-            remembered: None,
+            subplan_cache: None,
             spill: &db.spill,
-            instead: &[],
-            changes_in_with: false,
+            epq_rows: &[],
+            has_modifying_cte: false,
         }
     }
 
     /// Reborrows the context, so that a part of the statement can override some of its fields.
-    pub fn part(&mut self) -> Cx<'_> {
+    pub fn reborrow(&mut self) -> Cx<'_> {
         Cx {
             db: self.db,
             ctx: self.ctx,
@@ -165,10 +165,10 @@ impl<'a> Cx<'a> {
             params: self.params,
             subqueries: self.subqueries,
             outer: self.outer,
-            remembered: self.remembered,
+            subplan_cache: self.subplan_cache,
             spill: self.spill,
-            instead: self.instead,
-            changes_in_with: self.changes_in_with,
+            epq_rows: self.epq_rows,
+            has_modifying_cte: self.has_modifying_cte,
         }
     }
 
@@ -177,23 +177,23 @@ impl<'a> Cx<'a> {
         EvalCx {
             subqueries: self.subqueries,
             outer: self.outer,
-            remembered: self.remembered.map(|cache| cache as &dyn SubplanResults),
+            subplan_cache: self.subplan_cache.map(|cache| cache as &dyn SubplanResults),
             ..EvalCx::new(self.db, self.ctx, self.params)
         }
     }
 
     fn attempt<T>(
         &self,
-        drawn: &mut Drawn,
+        drawn: &mut VolatileMemo,
         f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
     ) -> SqlResult<Attempt<T>> {
-        let cx = EvalCx { drawn: RefCell::new(std::mem::take(drawn)), ..self.eval() };
+        let cx = EvalCx { volatile_memo: RefCell::new(std::mem::take(drawn)), ..self.eval() };
         match f(&cx) {
             Ok(value) => Ok(Attempt::Done(value)),
-            Err(error) => match cx.wanted.take() {
+            Err(error) => match cx.pending_call.take() {
                 Some(wanted) => {
-                    *drawn = cx.drawn.take();
-                    drawn.repeat();
+                    *drawn = cx.volatile_memo.take();
+                    drawn.prepare_retry();
                     Ok(Attempt::Wait(wanted))
                 }
                 None => Err(error),
@@ -202,14 +202,14 @@ impl<'a> Cx<'a> {
     }
 
     /// Stores the rows that a data-modifying CTE returned, for the CTE's readers.
-    pub(crate) fn put_rows(&self, reader: &Arc<CommonQuery>, rows: ReturnedRows) -> SqlResult<()> {
-        self.remembered()?.put_common(reader, SharedRows::new(Node::Returned(Box::new(rows)), Vec::new()));
+    pub(crate) fn store_cte_rows(&self, reader: &Arc<Cte>, rows: ReturnedRows) -> SqlResult<()> {
+        self.subplan_cache()?.put_cte_rows(reader, CteRows::new(Node::Returned(Box::new(rows)), Vec::new()));
         Ok(())
     }
 
     /// Returns the statement's subquery cache, or an internal error if it has none.
-    pub fn remembered(&self) -> SqlResult<&'a Remembered> {
-        self.remembered.ok_or_else(|| SqlError::internal("subquery executed without a subquery cache"))
+    pub fn subplan_cache(&self) -> SqlResult<&'a SubplanCache> {
+        self.subplan_cache.ok_or_else(|| SqlError::internal("subquery executed without a subquery cache"))
     }
 
     /// Runs the evaluation `f`, retrying it after each asynchronous call that it needs, such as a correlated subquery. Most
@@ -218,8 +218,8 @@ impl<'a> Cx<'a> {
         &mut self,
         f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
     ) -> SqlResult<T> {
-        turn::give_way_often().await;
-        let mut drawn = Drawn::default();
+        turn::yield_if_due_amortized().await;
+        let mut drawn = VolatileMemo::default();
         match self.attempt(&mut drawn, f)? {
             Attempt::Done(value) => Ok(value),
             Attempt::Wait(wanted) => Box::pin(self.compute_with(drawn, wanted, f)).await,
@@ -229,33 +229,35 @@ impl<'a> Cx<'a> {
     /// Continues an evaluation that was suspended for the asynchronous call `wanted`.
     async fn compute_with<T>(
         &mut self,
-        mut drawn: Drawn,
-        wanted: Wanted,
+        mut drawn: VolatileMemo,
+        wanted: PendingCall,
         f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
     ) -> SqlResult<T> {
         let mut first = Some(Attempt::Wait(wanted));
         loop {
             match self.evaluate_up_to_run(&mut drawn, first.take(), f).await? {
                 Attempt::Done(value) => return Ok(value),
-                Attempt::Wait(Wanted::Subquery(query, args)) => {
+                Attempt::Wait(PendingCall::Subquery(query, args)) => {
                     let run: BoxFuture<'_, _> = Box::pin(remembered::run(query, args, self));
                     run.await?;
                 }
-                Attempt::Wait(Wanted::Id) => drawn.got_id(self.txn.assign_id().await?.0),
-                Attempt::Wait(Wanted::WriteId) => drawn.got_write_id(self.txn.write_id().await?.0),
-                Attempt::Wait(Wanted::Snapshot) => {
-                    let name = self.txn.export_snapshot();
-                    drawn.was_called(CALL_OF_EXPORT, Datum::text(name));
+                Attempt::Wait(PendingCall::TransactionId) => {
+                    drawn.record_transaction_id(self.txn.assign_id().await?.0)
                 }
-                Attempt::Wait(Wanted::LargeObject(wish)) => {
-                    let call = call_of_object(&wish);
+                Attempt::Wait(PendingCall::WriteId) => drawn.record_write_id(self.txn.write_id().await?.0),
+                Attempt::Wait(PendingCall::ExportSnapshot) => {
+                    let name = self.txn.export_snapshot();
+                    drawn.record_call_result(EXPORT_SNAPSHOT_MEMO_KEY, Datum::text(name));
+                }
+                Attempt::Wait(PendingCall::LargeObject(wish)) => {
+                    let call = large_object_memo_key(&wish);
                     let run: BoxFuture<'_, _> =
                         Box::pin(large_objects::run(wish, self.db, self.ctx, self.txn));
-                    drawn.was_called(call, run.await?);
+                    drawn.record_call_result(call, run.await?);
                 }
-                Attempt::Wait(Wanted::Routine(callee, args)) => {
+                Attempt::Wait(PendingCall::Routine(callee, args)) => {
                     let value = self.routines.call(&callee, &args, self).await?;
-                    drawn.was_called((callee.routine.oid, bytes_of(&args)), value);
+                    drawn.record_call_result((callee.routine.oid, bytes_of(&args)), value);
                 }
                 Attempt::Wait(_) => {
                     return Err(SqlError::internal("unexpected pending call during expression evaluation"));
@@ -268,11 +270,11 @@ impl<'a> Cx<'a> {
     /// `first` is the outcome of the previous attempt, if it has not been handled yet.
     async fn evaluate_up_to_run<T>(
         &self,
-        drawn: &mut Drawn,
+        drawn: &mut VolatileMemo,
         mut first: Option<Attempt<T>>,
         f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
     ) -> SqlResult<Attempt<T>> {
-        turn::give_way_often().await;
+        turn::yield_if_due_amortized().await;
         loop {
             let attempt = match first.take() {
                 Some(attempt) => attempt,
@@ -281,62 +283,62 @@ impl<'a> Cx<'a> {
             match attempt {
                 done @ (Attempt::Done(_)
                 | Attempt::Wait(
-                    Wanted::Subquery(..)
-                    | Wanted::Id
-                    | Wanted::WriteId
-                    | Wanted::Snapshot
-                    | Wanted::LargeObject(_)
-                    | Wanted::Routine(..),
+                    PendingCall::Subquery(..)
+                    | PendingCall::TransactionId
+                    | PendingCall::WriteId
+                    | PendingCall::ExportSnapshot
+                    | PendingCall::LargeObject(_)
+                    | PendingCall::Routine(..),
                 )) => return Ok(done),
-                Attempt::Wait(Wanted::Crypt(password, salt)) => {
-                    let call = call_of_crypt(&password, &salt);
+                Attempt::Wait(PendingCall::Crypt(password, salt)) => {
+                    let call = crypt_memo_key(&password, &salt);
                     let work = tokio::task::spawn_blocking(move || crypt(&password, &salt));
                     let hash = work
                         .await
                         .map_err(|_| SqlError::internal("the task running crypt() did not finish"))??;
-                    drawn.was_called(call, Datum::text(hash));
+                    drawn.record_call_result(call, Datum::text(hash));
                 }
-                Attempt::Wait(Wanted::Writer(table, row)) => {
+                Attempt::Wait(PendingCall::RowWriter(table, row)) => {
                     let writer = table.store.writer(self.txn, self.snapshot, RowId(row as u64)).await?;
                     let writer = writer.map_or((0, 0), |(id, command)| (id.0, command));
-                    drawn.got_writer((table.oid, row), writer);
+                    drawn.record_row_writer((table.oid, row), writer);
                 }
-                Attempt::Wait(Wanted::KnownId) => {
+                Attempt::Wait(PendingCall::TransactionIdIfAssigned) => {
                     let id = self.txn.id().map_or(Datum::Null, |id| xid8(id.0));
-                    drawn.was_called(CALL_OF_ID, id);
+                    drawn.record_call_result(ASSIGNED_XID_MEMO_KEY, id);
                 }
-                Attempt::Wait(Wanted::Running) => {
+                Attempt::Wait(PendingCall::CurrentSnapshot) => {
                     let Running { xmin, xmax, others } = self.db.txns.running(self.snapshot).await?;
-                    let seen = SeenIds { xmin, xmax, running: others };
-                    drawn.was_called(CALL_OF_RUNNING, Datum::text(seen.to_string()));
+                    let seen = PgSnapshot { xmin, xmax, running: others };
+                    drawn.record_call_result(CURRENT_SNAPSHOT_MEMO_KEY, Datum::text(seen.to_string()));
                 }
-                Attempt::Wait(Wanted::Values(sequence)) => {
+                Attempt::Wait(PendingCall::ReserveSequenceValues(sequence)) => {
                     self.db.catalog.sequences.refill(&sequence).await?
                 }
-                Attempt::Wait(Wanted::Position(sequence)) => {
-                    self.db.catalog.sequences.find_position(&sequence).await?
+                Attempt::Wait(PendingCall::SequencePosition(sequence)) => {
+                    self.db.catalog.sequences.load_position(&sequence).await?
                 }
-                Attempt::Wait(Wanted::Set(sequence, value, is_called)) => {
+                Attempt::Wait(PendingCall::SetVal(sequence, value, is_called)) => {
                     let logged = self.db.catalog.sequences.set_value(&sequence, value, is_called).await?;
-                    self.ctx.gave(logged);
-                    drawn.was_set(sequence.oid, value);
+                    self.ctx.record_sequence_lsn(logged);
+                    drawn.record_setval(sequence.oid, value);
                 }
-                Attempt::Wait(Wanted::Sleep(time)) => {
+                Attempt::Wait(PendingCall::Sleep(time)) => {
                     tokio::time::sleep(time).await;
-                    drawn.slept();
+                    drawn.record_sleep();
                 }
-                Attempt::Wait(Wanted::Size(what, trees)) => {
+                Attempt::Wait(PendingCall::RelationSize(what, trees)) => {
                     let mut bytes = 0;
                     for tree in trees {
                         bytes += self.db.txns.bytes_of(tree).await?;
                     }
-                    drawn.was_measured(what, bytes);
+                    drawn.record_relation_size(what, bytes);
                 }
-                Attempt::Wait(Wanted::DatabaseSize(database)) => {
+                Attempt::Wait(PendingCall::DatabaseSize(database)) => {
                     let bytes = self.db.size_of(database).await?;
-                    drawn.was_measured_whole(database, bytes);
+                    drawn.record_database_size(database, bytes);
                 }
-                Attempt::Wait(Wanted::Lock(wish)) => {
+                Attempt::Wait(PendingCall::Lock(wish)) => {
                     if let Some(locks) = self.ctx.locks() {
                         locks.wait(wish, self.txn.lock_timeout()).await?;
                     }

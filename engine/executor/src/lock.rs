@@ -10,14 +10,14 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo};
-use sextant_query::bind::{LockMark, Marked, RowLocking};
+use sextant_query::bind::{LockMark, LockMarkKind, RowLocking};
 use sextant_query::plan::Plan;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::node::Node;
-use super::{Cx, Instead, StandIn};
+use super::{Cx, EpqRow, EpqTuple};
 
 /// Locks a row and puts its newest version in `bytes`. Returns whether that version is newer than the one the snapshot sees, or
 /// `None` if the row was deleted or must be skipped.
@@ -83,11 +83,11 @@ impl LockNode {
         let mut changed = false;
         for mark in self.marks.iter() {
             let row = match &mark.of {
-                Marked::Copy => StandIn::Copy(match &row[mark.column] {
+                LockMarkKind::Copy => EpqTuple::Copy(match &row[mark.column] {
                     Datum::Record(whole) => Some(whole.clone()),
                     _ => None,
                 }),
-                Marked::Rows { tables, table, locking } => {
+                LockMarkKind::Rows { tables, table, locking } => {
                     let oid = table.map_or(Some(0), |column| row[column].as_i64());
                     let table = oid.and_then(|oid| tables.get(&(oid as u32)));
                     let mut part = None;
@@ -102,17 +102,17 @@ impl LockNode {
                         }
                         part = Some((table.oid, id, bytes));
                     }
-                    StandIn::Version(part)
+                    EpqTuple::Version(part)
                 }
             };
-            parts.push(Instead { alias: mark.alias.clone(), row });
+            parts.push(EpqRow { alias: mark.alias.clone(), row });
         }
-        if changed { self.again(&parts, cx).await } else { Ok(Some(row)) }
+        if changed { self.recheck(&parts, cx).await } else { Ok(Some(row)) }
     }
 
     /// Recomputes an output row from the given versions of its source rows (EvalPlanQual).
-    async fn again(&self, parts: &[Instead], cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
-        let mut cx = Cx { instead: parts, ..cx.part() };
+    async fn recheck(&self, parts: &[EpqRow], cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+        let mut cx = Cx { epq_rows: parts, ..cx.reborrow() };
         let made = Node::new(&self.plan).next_boxed(&mut cx).await?;
         Ok(made.and_then(|batch| batch.into_rows().next()))
     }

@@ -4,10 +4,10 @@ use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use sextant_catalog::{RowBatch, Sifted};
+use sextant_catalog::{RetainProgress, RowBatch};
 use sextant_query::bind::SortKey;
 use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::{Plan, Pruning, Watch};
+use sextant_query::plan::{Instrumentation, Plan, Pruning};
 use sextant_query::system::SystemRelation;
 use sextant_tables::turn;
 use sextant_tables::turn::Pace;
@@ -18,21 +18,21 @@ use sextant_volume::BoxFuture;
 use super::Cx;
 use super::aggregate::AggregateNode;
 use super::apply::ApplyNode;
-use super::common::CommonNode;
-use super::copied::CopiedNode;
+use super::common::CteScanNode;
+use super::copied::RowMarkCopyNode;
 use super::distinct::DistinctNode;
 use super::functions::{FunctionsNode, ProjectSetNode};
 use super::join::JoinNode;
 use super::lock::LockNode;
-use super::recursive::{RecursiveNode, WorkingNode};
+use super::recursive::{RecursiveNode, WorkTableScanNode};
 use super::scan::Scanner;
 use super::set::SetNode;
 use super::sort::SortNode;
 use super::ties::TiesNode;
-use super::watched::WatchedNode;
+use super::watched::InstrumentedNode;
 use super::window::WindowNode;
 use crate::modify::returned::ReturnedRows;
-use crate::vectorized::tree::HeldRows;
+use crate::vectorized::tree::LoadedBuildRows;
 
 /// The target number of rows in a batch that a node produces.
 pub(super) const BATCH: usize = 256;
@@ -58,22 +58,22 @@ pub enum Node {
     Project(Box<Projection>),
     Join(Box<JoinNode>),
     Apply(Box<ApplyNode>),
-    Common(Box<CommonNode>),
+    CteScan(Box<CteScanNode>),
     Recursive(Box<RecursiveNode>),
-    Working(Box<WorkingNode>),
+    WorkTableScan(Box<WorkTableScanNode>),
     /// Batches that were read ahead, and the node that produces the remaining rows.
-    Ahead(VecDeque<RowBatch>, Option<Box<Node>>),
+    ReadAhead(VecDeque<RowBatch>, Option<Box<Node>>),
     /// Returns the rows of a node in batches of one. The vector holds the pending rows in reverse order.
-    Singly(Box<Node>, Vec<Vec<Datum>>),
+    RowAtATime(Box<Node>, Vec<Vec<Datum>>),
     /// The rows of a join's right side that the vectorized path loaded and the row executor now needs.
-    Held(Box<HeldRows>),
+    LoadedBuildRows(Box<LoadedBuildRows>),
     /// The RETURNING rows of a data-modifying statement that has already run.
     Returned(Box<ReturnedRows>),
     Aggregate(Box<AggregateNode>),
     Window(Box<WindowNode>),
     Sort(Box<SortNode>),
     Lock(Box<LockNode>),
-    Copied(Box<CopiedNode>),
+    RowMarkCopy(Box<RowMarkCopyNode>),
     Limit(Box<Limit>),
     Ties(Box<TiesNode>),
     Distinct(Box<DistinctNode>),
@@ -81,7 +81,7 @@ pub enum Node {
     /// The remaining inputs in reverse order, and the run-time partition pruning to apply before the first one.
     Append(Vec<Node>, Option<Arc<Pruning>>),
     Set(Box<SetNode>),
-    Watched(Box<WatchedNode>),
+    Instrumented(Box<InstrumentedNode>),
 }
 
 /// The executor node that evaluates expressions for each input row.
@@ -107,12 +107,12 @@ pub struct Limit {
 impl Node {
     /// Builds the executor nodes for a plan.
     pub fn new(plan: &Plan) -> Node {
-        Node::watched(plan, None)
+        Node::instrumented(plan, None)
     }
 
     /// Builds the executor nodes for a plan, instrumented for EXPLAIN ANALYZE if `watch` is set.
-    pub(crate) fn watched(plan: &Plan, watch: Option<&Watch>) -> Node {
-        let new = |plan: &Plan| Node::watched(plan, watch);
+    pub(crate) fn instrumented(plan: &Plan, watch: Option<&Instrumentation>) -> Node {
+        let new = |plan: &Plan| Node::instrumented(plan, watch);
         let boxed = |plan: &Plan| Box::new(new(plan));
         let node = match plan {
             Plan::One => Node::One(false),
@@ -126,7 +126,7 @@ impl Node {
                 Node::ProjectSet(Box::new(ProjectSetNode::new(new(input), sets.clone())))
             }
             Plan::Filter(input, filter) if filter.sees_earlier_rows() => {
-                Node::Filter(Box::new(Node::Singly(boxed(input), Vec::new())), filter.clone())
+                Node::Filter(Box::new(Node::RowAtATime(boxed(input), Vec::new())), filter.clone())
             }
             Plan::Filter(input, filter) => Node::Filter(boxed(input), filter.clone()),
             Plan::Project(input, exprs) => {
@@ -138,12 +138,16 @@ impl Node {
             Plan::Apply(left, right, apply) => {
                 Node::Apply(Box::new(ApplyNode::new(new(left), right.clone(), apply.clone(), watch)))
             }
-            Plan::Common(query, args) => Node::Common(Box::new(CommonNode::new(query.clone(), args.clone()))),
+            Plan::CteScan(query, args) => {
+                Node::CteScan(Box::new(CteScanNode::new(query.clone(), args.clone())))
+            }
             Plan::Recursive(base, step, recursion) => {
                 let node = RecursiveNode::new(new(base), step.clone(), recursion.clone(), watch);
                 Node::Recursive(Box::new(node))
             }
-            Plan::Working(table) => Node::Working(Box::new(WorkingNode::new(table.clone()))),
+            Plan::WorkTableScan(table) => {
+                Node::WorkTableScan(Box::new(WorkTableScanNode::new(table.clone())))
+            }
             Plan::Aggregate(input, aggregation) => {
                 Node::Aggregate(Box::new(AggregateNode::new(new(input), aggregation.clone())))
             }
@@ -154,7 +158,9 @@ impl Node {
             Plan::Lock(input, marks) => {
                 Node::Lock(Box::new(LockNode::new(new(input), input.clone(), marks.clone())))
             }
-            Plan::Copied(input, alias) => Node::Copied(Box::new(CopiedNode::new(new(input), alias.clone()))),
+            Plan::Copied(input, alias) => {
+                Node::RowMarkCopy(Box::new(RowMarkCopyNode::new(new(input), alias.clone())))
+            }
             Plan::Limit(input, limit, offset) => Node::Limit(Box::new(Limit {
                 input: new(input),
                 limit: limit.clone(),
@@ -175,17 +181,19 @@ impl Node {
             }
         };
         match watch {
-            Some(watch) => Node::Watched(Box::new(WatchedNode::new(node, watch.of(plan.place())))),
+            Some(watch) => {
+                Node::Instrumented(Box::new(InstrumentedNode::new(node, watch.of(plan.node_id()))))
+            }
             None => node,
         }
     }
 
     /// Whether the node is known to have no more rows.
-    pub fn is_over(&self) -> bool {
+    pub fn is_exhausted(&self) -> bool {
         match self {
-            Node::Scan(scanner) => scanner.is_over(),
+            Node::Scan(scanner) => scanner.is_exhausted(),
             Node::Project(projection) => {
-                projection.done == projection.batch.len() && projection.input.is_over()
+                projection.done == projection.batch.len() && projection.input.is_exhausted()
             }
             _ => false,
         }
@@ -202,33 +210,33 @@ impl Node {
     }
 
     /// Hints that the consumer probably needs only one row.
-    pub(crate) fn want_one(&mut self) {
-        self.want_few(true);
+    pub(crate) fn hint_one_row(&mut self) {
+        self.hint_early_stop(true);
     }
 
     /// Hints that the consumer will stop early, after one row if `is_one`. A filter with side effects is then not evaluated beyond
     /// the last row consumed, so that `WHERE pg_try_advisory_lock(id) LIMIT 1` takes only one lock.
-    pub(super) fn want_few(&mut self, is_one: bool) {
+    pub(super) fn hint_early_stop(&mut self, is_one: bool) {
         match self {
-            Node::Scan(scanner) if is_one => scanner.want_one(),
-            Node::Project(projection) => projection.input.want_few(is_one),
+            Node::Scan(scanner) if is_one => scanner.hint_one_row(),
+            Node::Project(projection) => projection.input.hint_early_stop(is_one),
             Node::Filter(input, filter) => {
-                input.want_few(is_one);
-                if filter.has_effect() && !matches!(**input, Node::Singly(..)) {
+                input.hint_early_stop(is_one);
+                if filter.has_effect() && !matches!(**input, Node::RowAtATime(..)) {
                     let rows = std::mem::replace(&mut **input, Node::One(true));
-                    **input = Node::Singly(Box::new(rows), Vec::new());
+                    **input = Node::RowAtATime(Box::new(rows), Vec::new());
                 }
             }
-            Node::Singly(input, _) => input.want_few(is_one),
-            Node::Watched(watched) => watched.want_few(is_one),
-            Node::Append(inputs, _) => inputs.iter_mut().for_each(|input| input.want_few(is_one)),
+            Node::RowAtATime(input, _) => input.hint_early_stop(is_one),
+            Node::Instrumented(watched) => watched.hint_early_stop(is_one),
+            Node::Append(inputs, _) => inputs.iter_mut().for_each(|input| input.hint_early_stop(is_one)),
             _ => {}
         }
     }
 
     /// Lets a scan discard rows that sort after `last` by `keys`. This applies only to plain column keys: computed keys may raise
     /// errors, so they must be evaluated for all rows.
-    pub(super) fn want_none_behind(&mut self, last: &[Datum], keys: &[SortKey]) {
+    pub(super) fn discard_rows_after(&mut self, last: &[Datum], keys: &[SortKey]) {
         let column = |key: &SortKey| if let Expr::Column(n) = key.expr { Some(n) } else { None };
         let Some(columns) = keys.iter().map(column).collect::<Option<Vec<usize>>>() else { return };
         let (Some(key), Some(first)) = (keys.first(), columns.first()) else { return };
@@ -250,15 +258,15 @@ impl Node {
         if key.order.nulls_first {
             wanted.push(Expr::IsNull(false, Box::new(Expr::Column(column))));
         }
-        scanner.want_only(Expr::Or(wanted));
+        scanner.hint_filter(Expr::Or(wanted));
     }
 
     /// Whether every row that the underlying scan has buffered has been returned.
-    pub(super) fn is_between(&self) -> bool {
+    pub(super) fn is_at_batch_boundary(&self) -> bool {
         match self {
-            Node::Scan(scanner) => scanner.is_between(),
+            Node::Scan(scanner) => scanner.is_at_batch_boundary(),
             Node::Project(projection) => {
-                projection.done == projection.batch.len() && projection.input.is_between()
+                projection.done == projection.batch.len() && projection.input.is_at_batch_boundary()
             }
             _ => true,
         }
@@ -279,7 +287,7 @@ impl Node {
         cx: &'a mut Cx<'_>,
     ) -> BoxFuture<'a, SqlResult<Option<RowBatch>>> {
         Box::pin(async move {
-            turn::give_way().await;
+            turn::yield_if_due().await;
             match self {
                 Node::One(done) => {
                     if std::mem::replace(done, true) {
@@ -304,29 +312,29 @@ impl Node {
                 }
                 Node::Join(join) => join.next(cx).await,
                 Node::Apply(apply) => apply.next(cx).await,
-                Node::Common(common) => common.next(cx).await,
+                Node::CteScan(common) => common.next(cx).await,
                 Node::Recursive(recursive) => recursive.next(cx).await,
-                Node::Working(working) => working.next(cx).await,
-                Node::Held(rows) => rows.next(cx).await,
+                Node::WorkTableScan(working) => working.next(cx).await,
+                Node::LoadedBuildRows(rows) => rows.next(cx).await,
                 Node::Returned(rows) => rows.next().await,
-                Node::Ahead(batches, rest) => match (batches.pop_front(), rest) {
+                Node::ReadAhead(batches, rest) => match (batches.pop_front(), rest) {
                     (Some(batch), _) => Ok(Some(batch)),
                     (None, Some(rest)) => rest.next_boxed(cx).await,
                     (None, None) => Ok(None),
                 },
-                Node::Singly(input, rows) => singly(input, rows, cx).await,
+                Node::RowAtATime(input, rows) => singly(input, rows, cx).await,
                 Node::Aggregate(aggregate) => aggregate.next(cx).await,
                 Node::Window(window) => window.next(cx).await,
                 Node::Sort(sort) => sort.next(cx, None).await,
                 Node::Lock(lock) => lock.next(cx).await,
-                Node::Copied(copied) => copied.next(cx).await,
+                Node::RowMarkCopy(copied) => copied.next(cx).await,
                 Node::Limit(limit) => limit.next(cx).await,
                 Node::Ties(ties) => ties.next(cx).await,
                 Node::Distinct(distinct) => distinct.next(cx).await,
                 Node::DistinctOn(input, keys, last) => distinct_on(input, keys, last, cx).await,
                 Node::Append(inputs, pruning) => {
                     if let Some(pruning) = pruning.take() {
-                        let mut kept = pruning.now(&cx.eval())?.into_iter().rev();
+                        let mut kept = pruning.prune_at_run_time(&cx.eval())?.into_iter().rev();
                         inputs.retain(|_| kept.next().unwrap_or(true));
                     }
                     while let Some(input) = inputs.last_mut() {
@@ -338,7 +346,7 @@ impl Node {
                     Ok(None)
                 }
                 Node::Set(set) => set.next(cx).await,
-                Node::Watched(node) => node.next(cx, None).await,
+                Node::Instrumented(node) => node.next(cx, None).await,
                 Node::Scan(_) | Node::Project(..) => self.next(cx).await,
             }
         })
@@ -412,7 +420,7 @@ pub(super) async fn project(
         // A row whose evaluation is suspended, for example to refill a sequence, is evaluated again from the start.
         while *done < end && bytes < BATCH_BYTES && !pace.is_over() {
             let row = batch.row(*done);
-            out.push_with(|data| made(exprs, row, eval, data, &mut bytes))?;
+            out.push_with(|data| eval_into(exprs, row, eval, data, &mut bytes))?;
             *done += 1;
             eval.row_done();
         }
@@ -420,7 +428,7 @@ pub(super) async fn project(
     })
     .await?;
     if *done < end {
-        turn::give_way().await;
+        turn::yield_if_due().await;
     }
     Ok(out)
 }
@@ -437,23 +445,23 @@ async fn sift(
     cx: &mut Cx<'_>,
     keep: &mut (dyn FnMut(&[Datum], &EvalCx<'_>) -> SqlResult<bool> + Send),
 ) -> SqlResult<()> {
-    let mut sifted = Sifted::default();
+    let mut sifted = RetainProgress::default();
     // A row whose evaluation is suspended is evaluated again from the start.
     let mut some = |eval: &EvalCx<'_>| {
-        batch.sift(&mut sifted, |row| {
+        batch.retain_resumable(&mut sifted, |row| {
             let is_kept = keep(row, eval)?;
             eval.row_done();
             SqlResult::Ok(is_kept)
         })
     };
     while !cx.compute(&mut some).await? {
-        turn::give_way().await;
+        turn::yield_if_due().await;
     }
     Ok(())
 }
 
 /// Appends the values of `exprs` for a row, and adds the size of newly computed values to `bytes`.
-fn made(
+fn eval_into(
     exprs: &[Expr],
     row: &[Datum],
     eval: &EvalCx<'_>,
@@ -516,7 +524,7 @@ async fn values(
             if !out.is_empty() && sees_rows_before(exprs) {
                 break;
             }
-            out.push_with(|data| made(exprs, &[], eval, data, &mut bytes))?;
+            out.push_with(|data| eval_into(exprs, &[], eval, data, &mut bytes))?;
             eval.row_done();
         }
         Ok(())
@@ -531,7 +539,7 @@ impl Limit {
         let (mut skip, mut give) = match self.left {
             Some(left) => left,
             None => {
-                self.input.want_few(false);
+                self.input.hint_early_stop(false);
                 let (offset, limit) = (self.offset.as_deref(), self.limit.as_deref());
                 cx.compute(&mut |eval| {
                     let skip = count(offset, eval, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET")?;
@@ -545,7 +553,7 @@ impl Limit {
             let keep = usize::try_from(skip.saturating_add(give)).ok();
             let next = match &mut self.input {
                 Node::Sort(sort) => sort.next(cx, keep).await?,
-                Node::Watched(node) => node.next(cx, keep).await?,
+                Node::Instrumented(node) => node.next(cx, keep).await?,
                 other => other.next_boxed(cx).await?,
             };
             let Some(mut batch) = next else { break };

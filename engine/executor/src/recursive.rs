@@ -7,13 +7,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use sextant_catalog::RowBatch;
 use sextant_query::bind::WorkingTable;
-use sextant_query::plan::{Plan, Recursion, Watch};
+use sextant_query::plan::{Instrumentation, Plan, Recursion};
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::Cx;
 use super::node::{BATCH, Node, row_key};
-use super::spill::{Spool, Stored, StoredRows, budget, hash_budget, held};
+use super::spill::{SpilledRowReader, SpilledRun, Spool, budget, hash_budget, row_size};
 
 /// The memory overhead of a hash set entry, in bytes.
 const OVERHEAD: usize = 48;
@@ -27,7 +27,7 @@ pub(crate) struct WorkingRows {
 
 enum Held {
     Memory(Vec<Vec<Datum>>),
-    Stored(Stored),
+    Stored(SpilledRun),
 }
 
 /// The next working table, while it is being filled.
@@ -48,12 +48,12 @@ impl Collected {
                 spool.push(row).await?;
                 continue;
             }
-            budget.take(held(row));
+            budget.take(row_size(row));
             self.rows.push(row.to_vec());
             if budget.is_full() {
                 let spool = self.spool.insert(Spool::new(budget)?);
                 for row in std::mem::take(&mut self.rows) {
-                    budget.give(held(&row));
+                    budget.give(row_size(&row));
                     spool.push(&row).await?;
                 }
             }
@@ -75,7 +75,7 @@ impl Collected {
 pub struct RecursiveNode {
     recursion: Arc<Recursion>,
     step: Arc<Plan>,
-    watch: Option<Watch>,
+    watch: Option<Instrumentation>,
     /// The node that is producing rows: first the non-recursive term, then one iteration of the recursive term.
     running: Option<Node>,
     working: Option<Arc<WorkingRows>>,
@@ -90,7 +90,7 @@ impl RecursiveNode {
         base: Node,
         step: Arc<Plan>,
         recursion: Arc<Recursion>,
-        watch: Option<&Watch>,
+        watch: Option<&Instrumentation>,
     ) -> RecursiveNode {
         RecursiveNode {
             recursion,
@@ -108,7 +108,7 @@ impl RecursiveNode {
         while let Some(running) = &mut self.running {
             if let Some(working) = &self.working {
                 // Another execution of the same CTE may have installed its own working table.
-                cx.remembered()?.set_working(&self.recursion.working, working.clone());
+                cx.subplan_cache()?.set_working(&self.recursion.working, working.clone());
             }
             if let Some(mut batch) = running.next_boxed(cx).await? {
                 self.keep_new(&mut batch, cx)?;
@@ -122,7 +122,7 @@ impl RecursiveNode {
             self.running = None;
             if found.count > 0 {
                 self.working = Some(Arc::new(found.finish().await?));
-                self.running = Some(Node::watched(&self.step, self.watch.as_ref()));
+                self.running = Some(Node::instrumented(&self.step, self.watch.as_ref()));
             }
         }
         Ok(None)
@@ -146,16 +146,16 @@ impl RecursiveNode {
 }
 
 /// The executor node that scans a recursive CTE's working table.
-pub struct WorkingNode {
+pub struct WorkTableScanNode {
     table: Arc<WorkingTable>,
     rows: Option<Arc<WorkingRows>>,
     at: usize,
-    file: Option<StoredRows>,
+    file: Option<SpilledRowReader>,
 }
 
-impl WorkingNode {
-    pub(super) fn new(table: Arc<WorkingTable>) -> WorkingNode {
-        WorkingNode { table, rows: None, at: 0, file: None }
+impl WorkTableScanNode {
+    pub(super) fn new(table: Arc<WorkingTable>) -> WorkTableScanNode {
+        WorkTableScanNode { table, rows: None, at: 0, file: None }
     }
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
@@ -163,7 +163,7 @@ impl WorkingNode {
         let rows = match &self.rows {
             Some(rows) => rows.clone(),
             None => {
-                let rows = cx.remembered()?.working(&self.table);
+                let rows = cx.subplan_cache()?.working(&self.table);
                 let missing = || SqlError::internal("the working table of a recursive query is missing");
                 self.rows.insert(rows.ok_or_else(missing)?).clone()
             }

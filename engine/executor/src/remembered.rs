@@ -9,14 +9,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use sextant_query::bind::{CommonQuery, WorkingTable};
+use sextant_query::bind::{Cte, WorkingTable};
 use sextant_query::expr::{SubplanResults, ValueSets, bytes_of};
-use sextant_query::plan::Watch;
-use sextant_query::subquery::OuterSubquery;
+use sextant_query::plan::Instrumentation;
+use sextant_query::subquery::CorrelatedSubquery;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
 
-use super::common::SharedRows;
+use super::common::CteRows;
 use super::recursive::WorkingRows;
 use super::spill::budget;
 use super::{Cx, subquery};
@@ -25,21 +25,21 @@ use super::{Cx, subquery};
 const OVERHEAD: usize = 120;
 
 /// A cached CTE: its address, its encoded arguments and its rows.
-type CommonRows = (usize, Vec<u8>, Arc<SharedRows>);
+type CommonRows = (usize, Vec<u8>, Arc<CteRows>);
 
 /// The subquery and CTE results cached during one execution of a statement.
 #[derive(Default)]
-pub struct Remembered {
+pub struct SubplanCache {
     answers: Mutex<Answers>,
     /// The number of rows evaluated so far, which identifies the current row.
     row: AtomicU64,
     /// The rows of each CTE, for the arguments with which it last ran.
-    common: Mutex<Vec<CommonRows>>,
+    cte_rows: Mutex<Vec<CommonRows>>,
     working: Mutex<Vec<(Arc<WorkingTable>, Arc<WorkingRows>)>>,
     /// Cached lookup sets for lists of values.
     value_sets: ValueSets,
     /// The instrumentation, under EXPLAIN ANALYZE.
-    pub(super) watch: Option<Watch>,
+    pub(super) watch: Option<Instrumentation>,
 }
 
 /// Cached subquery results, keyed by the subquery's address and its encoded arguments.
@@ -56,18 +56,18 @@ struct Answer {
     bytes: usize,
 }
 
-fn place(query: &Arc<OuterSubquery>) -> usize {
+fn place(query: &Arc<CorrelatedSubquery>) -> usize {
     Arc::as_ptr(query).addr()
 }
 
-impl Remembered {
+impl SubplanCache {
     /// Creates a cache whose subqueries are instrumented for EXPLAIN ANALYZE.
-    pub(crate) fn watched(watch: &Watch) -> Remembered {
-        Remembered { watch: Some(watch.clone()), ..Remembered::default() }
+    pub(crate) fn instrumented(watch: &Instrumentation) -> SubplanCache {
+        SubplanCache { watch: Some(watch.clone()), ..SubplanCache::default() }
     }
 
-    fn remember(&self, query: &Arc<OuterSubquery>, args: &[Datum], value: Datum, cx: &Cx<'_>) {
-        let key = (place(query), self.key(args, &query.working));
+    fn remember(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum], value: Datum, cx: &Cx<'_>) {
+        let key = (place(query), self.key(args, &query.outer_working_tables));
         let mut answers = self.answers.lock();
         let Answers { known, budget: held } = &mut *answers;
         let held = held.get_or_insert_with(|| budget(cx));
@@ -99,20 +99,20 @@ impl Remembered {
     }
 
     /// Whether any CTE has started to run.
-    pub(crate) fn has_common_rows(&self) -> bool {
-        !self.common.lock().is_empty()
+    pub(crate) fn has_cte_rows(&self) -> bool {
+        !self.cte_rows.lock().is_empty()
     }
 
     /// Returns the cached rows of a CTE for these arguments. Calls `new` if the CTE has not run, or last ran with other arguments.
-    pub(super) fn common(
+    pub(super) fn cte_rows(
         &self,
-        query: &Arc<CommonQuery>,
+        query: &Arc<Cte>,
         args: &[Datum],
-        new: impl FnOnce() -> SharedRows,
-    ) -> Arc<SharedRows> {
+        new: impl FnOnce() -> CteRows,
+    ) -> Arc<CteRows> {
         let place = Arc::as_ptr(query).addr();
-        let key = self.key(args, &query.working);
-        let mut common = self.common.lock();
+        let key = self.key(args, &query.outer_working_tables);
+        let mut common = self.cte_rows.lock();
         match common.iter_mut().find(|(other, ..)| *other == place) {
             Some((_, of, rows)) if *of == key => rows.clone(),
             Some((_, of, rows)) => {
@@ -128,8 +128,8 @@ impl Remembered {
     }
 
     /// Stores the RETURNING rows of a data-modifying CTE for its readers.
-    pub(super) fn put_common(&self, query: &Arc<CommonQuery>, rows: SharedRows) {
-        self.common.lock().push((Arc::as_ptr(query).addr(), Vec::new(), Arc::new(rows)));
+    pub(super) fn put_cte_rows(&self, query: &Arc<Cte>, rows: CteRows) {
+        self.cte_rows.lock().push((Arc::as_ptr(query).addr(), Vec::new(), Arc::new(rows)));
     }
 
     /// Returns the current working table of a recursive CTE.
@@ -146,13 +146,13 @@ impl Remembered {
     }
 }
 
-impl SubplanResults for Remembered {
+impl SubplanResults for SubplanCache {
     fn row_done(&self) {
         self.row.fetch_add(1, Ordering::Relaxed);
     }
 
-    fn answer(&self, query: &Arc<OuterSubquery>, args: &[Datum]) -> Option<Datum> {
-        let key = (place(query), self.key(args, &query.working));
+    fn answer(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum]) -> Option<Datum> {
+        let key = (place(query), self.key(args, &query.outer_working_tables));
         let answers = self.answers.lock();
         let answer = answers.known.get(&key)?;
         let is_fresh =
@@ -166,9 +166,9 @@ impl SubplanResults for Remembered {
 }
 
 /// Runs a correlated subquery with these arguments and caches its result.
-pub(crate) async fn run(query: Arc<OuterSubquery>, args: Vec<Datum>, cx: &mut Cx<'_>) -> SqlResult<()> {
-    let remembered = cx.remembered()?;
-    let mut inner = Cx { outer: &args, instead: &[], ..cx.part() };
+pub(crate) async fn run(query: Arc<CorrelatedSubquery>, args: Vec<Datum>, cx: &mut Cx<'_>) -> SqlResult<()> {
+    let remembered = cx.subplan_cache()?;
+    let mut inner = Cx { outer: &args, epq_rows: &[], ..cx.reborrow() };
     let value = subquery::value(query.planned(), &mut inner, remembered.watch.as_ref()).await?;
     remembered.remember(&query, &args, value, cx);
     Ok(())

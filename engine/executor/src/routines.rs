@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Events, RoutineInfo, TriggerInfo};
+use sextant_catalog::{RoutineInfo, TriggerEventSet, TriggerInfo};
 use sextant_query::CursorInfo;
-use sextant_query::bind::GivenTable;
+use sextant_query::bind::TransitionTable;
 use sextant_query::expr::Callee;
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, RowShape, SqlResult};
@@ -35,18 +35,22 @@ pub trait Routines: Sync {
     fn cursor(&self, txn: &Transaction, name: &str) -> Option<CursorInfo>;
 
     /// Calls a trigger function and returns its row, or `None` for NULL.
-    fn fire<'a>(&self, fired: Fired<'a>, cx: &'a mut Cx<'_>) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>>;
+    fn fire<'a>(
+        &self,
+        fired: TriggerCall<'a>,
+        cx: &'a mut Cx<'_>,
+    ) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>>;
 }
 
 /// The arguments of one trigger function call.
-pub struct Fired<'a> {
+pub struct TriggerCall<'a> {
     pub trigger: &'a TriggerInfo,
     pub routine: &'a Arc<RoutineInfo>,
-    pub event: Events,
+    pub event: TriggerEventSet,
     /// The schema, name and OID of the relation.
     pub relation: &'a (String, String, u32),
     /// The transition tables, under the names from the REFERENCING clause.
-    pub tables: Vec<GivenTable>,
+    pub tables: Vec<TransitionTable>,
     /// The row type of the relation.
     pub shape: &'a Arc<RowShape>,
     pub old: Option<&'a [Datum]>,

@@ -14,7 +14,7 @@ use sextant_values::{SqlResult, SqlType};
 
 use super::Cx;
 use super::node::{Node, row_key};
-use super::spill::{LEVELS, Partitions, Source, Stored, hash_budget_at, partition_of};
+use super::spill::{LEVELS, Partitions, Source, SpilledRun, hash_budget_at, partition_of};
 
 /// The memory overhead of a hash table entry, in bytes.
 const OVERHEAD: usize = 56;
@@ -37,7 +37,7 @@ struct Operation {
 
 enum Rows {
     Node(Box<Node>),
-    Stored(Stored),
+    Stored(SpilledRun),
     None,
 }
 
@@ -82,7 +82,7 @@ struct Pass {
     counts: HashMap<Vec<u8>, u64, RandomState>,
     budget: Budget,
     /// The partitions of right rows that did not fit in `counts`.
-    right: Vec<Stored>,
+    right: Vec<SpilledRun>,
     /// The partitions of left rows that must wait for a later pass.
     waiting: Option<Partitions>,
 }

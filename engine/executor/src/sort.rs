@@ -11,7 +11,7 @@ use sextant_tables::turn::Pace;
 use sextant_values::{Datum, SqlResult, key};
 
 use super::Cx;
-use super::few::{Entry, Few};
+use super::few::{Entry, SmallSorter};
 use super::node::{BATCH, Node};
 use super::spill::{Row, budget};
 
@@ -29,13 +29,13 @@ enum InOrder {
 }
 
 /// The active sorter: the one for small inputs, or the general external sorter.
-enum Taking {
-    Few(Few),
+enum ActiveSorter {
+    Few(SmallSorter),
     Many(Sorter<Row>),
 }
 
 /// The number of input rows between updates of the top-N bound that is pushed down to the scan.
-const TOLD_AFTER: usize = 256;
+const BOUND_UPDATE_ROWS: usize = 256;
 
 impl SortNode {
     pub(super) fn new(input: Node, keys: Arc<Vec<SortKey>>) -> SortNode {
@@ -67,8 +67,8 @@ impl SortNode {
 
     async fn sort(&mut self, cx: &mut Cx<'_>, keep: usize) -> SqlResult<InOrder> {
         let mut taking = match cx.ctx.paths().spill {
-            Switch::Force => Taking::Many(Sorter::new(budget(cx), keep)),
-            Switch::Auto | Switch::Off => Taking::Few(Few::new(keep, budget(cx).limit())),
+            Switch::Force => ActiveSorter::Many(Sorter::new(budget(cx), keep)),
+            Switch::Auto | Switch::Off => ActiveSorter::Few(SmallSorter::new(keep, budget(cx).limit())),
         };
         let mut untold = 0;
         while let Some(batch) = self.input.next_boxed(cx).await? {
@@ -79,34 +79,34 @@ impl SortNode {
                 match push_some(&mut taking, &mut rows, &self.keys, cx)? {
                     Pushed::All => break,
                     Pushed::Full => {
-                        if let Taking::Few(few) = taking {
+                        if let ActiveSorter::Few(few) = taking {
                             let mut sorter = Sorter::new(budget(cx), keep);
-                            for (key, row) in few.all() {
+                            for (key, row) in few.into_unsorted() {
                                 if sorter.push(key, Row(row)) {
                                     sorter.make_room().await?;
                                 }
                             }
-                            taking = Taking::Many(sorter);
-                        } else if let Taking::Many(sorter) = &mut taking {
+                            taking = ActiveSorter::Many(sorter);
+                        } else if let ActiveSorter::Many(sorter) = &mut taking {
                             sorter.make_room().await?;
                             if let Some(Row(last)) = sorter.last_kept() {
-                                self.input.want_none_behind(last, &self.keys);
+                                self.input.discard_rows_after(last, &self.keys);
                             }
                         }
                     }
-                    Pushed::Some => turn::give_way().await,
+                    Pushed::Some => turn::yield_if_due().await,
                 }
             }
-            if let (Taking::Few(few), true) = (&taking, untold > TOLD_AFTER)
+            if let (ActiveSorter::Few(few), true) = (&taking, untold > BOUND_UPDATE_ROWS)
                 && let Some(last) = few.last_kept()
             {
-                self.input.want_none_behind(last, &self.keys);
+                self.input.discard_rows_after(last, &self.keys);
                 untold = 0;
             }
         }
         match taking {
-            Taking::Few(few) => Ok(InOrder::Few(few.sorted().into_iter())),
-            Taking::Many(sorter) => sorter.finish().await.map(InOrder::Many),
+            ActiveSorter::Few(few) => Ok(InOrder::Few(few.sorted().into_iter())),
+            ActiveSorter::Many(sorter) => sorter.finish().await.map(InOrder::Many),
         }
     }
 }
@@ -123,7 +123,7 @@ enum Pushed {
 
 /// Adds rows to the sorter until they run out, the sorter is full or the time slice ends.
 fn push_some(
-    taking: &mut Taking,
+    taking: &mut ActiveSorter,
     rows: &mut impl Iterator<Item = Vec<Datum>>,
     keys: &[SortKey],
     cx: &Cx<'_>,
@@ -141,8 +141,8 @@ fn push_some(
         }
         usual = bytes.len();
         let is_full = match taking {
-            Taking::Few(few) => !few.push(bytes, row),
-            Taking::Many(sorter) => sorter.push(bytes, Row(row)),
+            ActiveSorter::Few(few) => !few.push(bytes, row),
+            ActiveSorter::Many(sorter) => sorter.push(bytes, Row(row)),
         };
         if is_full {
             return Ok(Pushed::Full);

@@ -68,13 +68,13 @@ fn switched(spill: &Arc<Spill>, ctx: &SessionContext, limit: usize, level: u32) 
 pub(super) struct Row(pub(super) Vec<Datum>);
 
 /// Returns the approximate memory size of a row, in bytes.
-pub(super) fn held(row: &[Datum]) -> usize {
+pub(super) fn row_size(row: &[Datum]) -> usize {
     size_of::<Vec<Datum>>() + size_of_val(row) + row.iter().map(|datum| datum.string_bytes()).sum::<usize>()
 }
 
 impl Payload for Row {
     fn held(&self) -> usize {
-        held(&self.0)
+        row_size(&self.0)
     }
 
     fn encode(&self, out: &mut Vec<u8>) {
@@ -133,11 +133,11 @@ impl Partitions {
     }
 
     /// Flushes all partitions and returns them for reading.
-    pub(super) async fn finish(self) -> SqlResult<Vec<Stored>> {
+    pub(super) async fn finish(self) -> SqlResult<Vec<SpilledRun>> {
         let mut stored = Vec::with_capacity(PARTITIONS);
         for writer in self.writers {
             let run = writer.finish().await?;
-            stored.push(Stored { file: self.file.clone(), run, level: self.level + 1 });
+            stored.push(SpilledRun { file: self.file.clone(), run, level: self.level + 1 });
         }
         Ok(stored)
     }
@@ -163,49 +163,49 @@ impl Spool {
     }
 
     /// Flushes the remaining rows and returns the spilled rows for reading.
-    pub(super) async fn finish(self) -> SqlResult<Stored> {
-        Ok(Stored { run: self.writer.finish().await?, file: self.file, level: LEVELS })
+    pub(super) async fn finish(self) -> SqlResult<SpilledRun> {
+        Ok(SpilledRun { run: self.writer.finish().await?, file: self.file, level: LEVELS })
     }
 }
 
 /// A sequence of rows in a temporary file.
 #[derive(Clone)]
-pub(super) struct Stored {
+pub(super) struct SpilledRun {
     file: SpillFile,
     run: Run,
     /// The number of times that these rows have been partitioned.
     pub(super) level: u32,
 }
 
-impl Stored {
+impl SpilledRun {
     pub(super) fn rows(&self) -> u64 {
         self.run.records()
     }
 
-    pub(super) fn read(&self, width: usize, batch: usize) -> StoredRows {
-        StoredRows { reader: self.file.reader(self.run.clone()), width, batch }
+    pub(super) fn read(&self, width: usize, batch: usize) -> SpilledRowReader {
+        SpilledRowReader { reader: self.file.reader(self.run.clone()), width, batch }
     }
 }
 
 /// Writes a batch of rows to a temporary file.
-pub(super) async fn store(file: &SpillFile, rows: &RowBatch) -> SqlResult<Stored> {
+pub(super) async fn store(file: &SpillFile, rows: &RowBatch) -> SqlResult<SpilledRun> {
     let mut writer = file.writer();
     for row in rows.rows() {
         if writer.push(|out| put_row(row, out)) {
             writer.flush().await?;
         }
     }
-    Ok(Stored { run: writer.finish().await?, file: file.clone(), level: LEVELS })
+    Ok(SpilledRun { run: writer.finish().await?, file: file.clone(), level: LEVELS })
 }
 
 /// A reader of spilled rows.
-pub struct StoredRows {
+pub struct SpilledRowReader {
     reader: RunReader,
     width: usize,
     batch: usize,
 }
 
-impl StoredRows {
+impl SpilledRowReader {
     /// Returns the next row, which may have any number of columns.
     pub(super) async fn next_row(&mut self) -> SqlResult<Option<Vec<Datum>>> {
         self.reader.next().await?.map(take_row).transpose()
@@ -226,7 +226,7 @@ impl StoredRows {
 /// The input of one pass of a spilling operator: a plan node or spilled rows.
 pub(super) enum Source {
     Node(Box<Node>),
-    Stored(StoredRows),
+    Stored(SpilledRowReader),
     Nothing,
 }
 

@@ -2,53 +2,57 @@
 
 use std::sync::Arc;
 
-use sextant_query::bind::{BoundChange, CommonQuery, Subquery, SubqueryKind};
-use sextant_query::expr::{Answer, ListBuilder};
-use sextant_query::plan::Watch;
+use sextant_query::bind::{BoundModifyingCte, Cte, Subquery, SubqueryKind};
+use sextant_query::expr::{ListBuilder, SubqueryResult};
+use sextant_query::plan::Instrumentation;
 use sextant_query::session::debug_switches::Rewrites;
 use sextant_query::subquery::PlannedSubquery;
 use sextant_values::{Array, Datum, SqlError, SqlResult, sqlstate};
 
-use super::{Change, Cx, Node, Remembered, Unsettled, hash_budget};
+use super::{Cx, ModifyTable, Node, PendingCteEvents, SubplanCache, hash_budget};
 
 /// The SQLSTATE class of data exceptions.
 const DATA_EXCEPTION: &str = "22";
 
-async fn answer(subquery: &PlannedSubquery, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<Answer> {
-    let seen = watch.map(|watch| watch.of(subquery.place()));
-    let mut cx = Cx { spill: seen.as_ref().map_or(cx.spill, |seen| seen.spill()), ..cx.part() };
+async fn answer(
+    subquery: &PlannedSubquery,
+    cx: &mut Cx<'_>,
+    watch: Option<&Instrumentation>,
+) -> SqlResult<SubqueryResult> {
+    let seen = watch.map(|watch| watch.of(subquery.identity_address()));
+    let mut cx = Cx { spill: seen.as_ref().map_or(cx.spill, |seen| seen.spill()), ..cx.reborrow() };
     let cx = &mut cx;
     if subquery.kind != SubqueryKind::List {
-        return value(subquery, cx, watch).await.map(Answer::Value);
+        return value(subquery, cx, watch).await.map(SubqueryResult::Value);
     }
-    let mut node = Node::watched(&subquery.plan, watch);
+    let mut node = Node::instrumented(&subquery.plan, watch);
     let mut list = ListBuilder::new(hash_budget(cx));
     while let Some(batch) = node.next(cx).await? {
         for row in batch.rows() {
             list.add(&row[0], subquery.ty).await?;
         }
     }
-    Ok(Answer::List(Box::new(list.finish().await?)))
+    Ok(SubqueryResult::List(Box::new(list.finish().await?)))
 }
 
 /// Whether a subquery's error can be postponed until its result is used. This requires a data exception or cardinality violation,
 /// and no half-finished work such as a CTE that has other readers.
-fn may_fail_unasked(subquery: &PlannedSubquery, error: &SqlError, cx: &Cx<'_>) -> bool {
+fn can_defer_error(subquery: &PlannedSubquery, error: &SqlError, cx: &Cx<'_>) -> bool {
     let is_of_values =
         error.sqlstate == sqlstate::CARDINALITY_VIOLATION || error.sqlstate.starts_with(DATA_EXCEPTION);
-    is_of_values && !subquery.is_volatile && !cx.remembered.is_some_and(Remembered::has_common_rows)
+    is_of_values && !subquery.is_volatile && !cx.subplan_cache.is_some_and(SubplanCache::has_cte_rows)
 }
 
 /// Runs a subquery and returns its result as a single value.
 pub(crate) async fn value(
     subquery: &PlannedSubquery,
     cx: &mut Cx<'_>,
-    watch: Option<&Watch>,
+    watch: Option<&Instrumentation>,
 ) -> SqlResult<Datum> {
-    let mut node = Node::watched(&subquery.plan, watch);
+    let mut node = Node::instrumented(&subquery.plan, watch);
     Ok(match subquery.kind {
         SubqueryKind::Exists => {
-            node.want_one();
+            node.hint_one_row();
             Datum::Bool(node.next_boxed(cx).await?.is_some())
         }
         SubqueryKind::Scalar => scalar(&mut node, cx).await?,
@@ -82,57 +86,61 @@ async fn scalar(node: &mut Node, cx: &mut Cx<'_>) -> SqlResult<Datum> {
 }
 
 /// The uncorrelated subqueries and data-modifying CTEs that run before a statement's main plan.
-pub struct Before {
+pub struct InitPlans {
     /// The uncorrelated subqueries in execution order. A nested subquery precedes the one that contains it.
     pub subqueries: Vec<PlannedSubquery>,
-    pub changes: Vec<EarlyChange>,
+    pub modifying_ctes: Vec<ModifyingCte>,
 }
 
 /// A data-modifying CTE.
-pub struct EarlyChange {
+pub struct ModifyingCte {
     /// The CTE through which the statement reads the RETURNING rows.
-    reader: Arc<CommonQuery>,
-    change: Change,
+    reader: Arc<Cte>,
+    change: ModifyTable,
     /// The number of subqueries that must run before this CTE.
     subqueries: usize,
 }
 
-impl EarlyChange {
+impl ModifyingCte {
     /// Runs the CTE to completion. The rest of the statement sees only its RETURNING rows, not its changes.
-    async fn run<'c>(&'c self, made: &mut Unsettled<'c>, cx: &mut Cx<'_>) -> SqlResult<()> {
-        let returned = made.make(&self.change, cx).await?;
-        cx.put_rows(&self.reader, returned)
+    async fn run<'c>(&'c self, made: &mut PendingCteEvents<'c>, cx: &mut Cx<'_>) -> SqlResult<()> {
+        let returned = made.run_cte(&self.change, cx).await?;
+        cx.store_cte_rows(&self.reader, returned)
     }
 }
 
-impl Before {
+impl InitPlans {
     /// Plans the subqueries and data-modifying CTEs that the binder collected. Each CTE comes with its reader and the number of
     /// subqueries that precede it.
     pub fn new(
         subqueries: Vec<Subquery>,
-        changes: Vec<(Arc<CommonQuery>, BoundChange, usize)>,
+        changes: Vec<(Arc<Cte>, BoundModifyingCte, usize)>,
         rewrites: Rewrites,
-    ) -> Before {
-        let change = |(reader, bound, subqueries)| EarlyChange {
+    ) -> InitPlans {
+        let change = |(reader, bound, subqueries)| ModifyingCte {
             reader,
-            change: Change::of(bound, rewrites),
+            change: ModifyTable::of(bound, rewrites),
             subqueries,
         };
-        Before {
+        InitPlans {
             subqueries: subqueries.into_iter().map(|bound| PlannedSubquery::new(bound, rewrites)).collect(),
-            changes: changes.into_iter().map(change).collect(),
+            modifying_ctes: changes.into_iter().map(change).collect(),
         }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.subqueries.is_empty() && self.changes.is_empty()
+        self.subqueries.is_empty() && self.modifying_ctes.is_empty()
     }
 
     /// Runs the subqueries and CTEs, including the CTEs' checks and triggers, and returns the subquery results. For use when the
     /// main statement modifies no rows.
-    pub async fn run(&self, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<Vec<Answer>> {
+    pub async fn run(
+        &self,
+        cx: &mut Cx<'_>,
+        watch: Option<&Instrumentation>,
+    ) -> SqlResult<Vec<SubqueryResult>> {
         let (answers, made) = self.begin(cx, watch).await?;
-        made.settle(cx).await.map(|()| answers)
+        made.run_queued(cx).await.map(|()| answers)
     }
 
     /// Runs the subqueries and CTEs. Returns the subquery results, and the CTEs' queued checks and triggers, which the caller must
@@ -140,19 +148,22 @@ impl Before {
     pub async fn begin(
         &self,
         cx: &mut Cx<'_>,
-        watch: Option<&Watch>,
-    ) -> SqlResult<(Vec<Answer>, Unsettled<'_>)> {
-        let (mut answers, mut made) = (Vec::with_capacity(self.subqueries.len()), Unsettled::default());
-        let mut changes = self.changes.iter().peekable();
+        watch: Option<&Instrumentation>,
+    ) -> SqlResult<(Vec<SubqueryResult>, PendingCteEvents<'_>)> {
+        let (mut answers, mut made) =
+            (Vec::with_capacity(self.subqueries.len()), PendingCteEvents::default());
+        let mut changes = self.modifying_ctes.iter().peekable();
         loop {
-            let mut cx = Cx { subqueries: &answers, ..cx.part() };
+            let mut cx = Cx { subqueries: &answers, ..cx.reborrow() };
             if let Some(change) = changes.next_if(|change| change.subqueries <= answers.len()) {
                 Box::pin(change.run(&mut made, &mut cx)).await?;
                 continue;
             }
             let Some(subquery) = self.subqueries.get(answers.len()) else { return Ok((answers, made)) };
             let answer = match answer(subquery, &mut cx, watch).await {
-                Err(error) if may_fail_unasked(subquery, &error, &cx) => Answer::Failed(Box::new(error)),
+                Err(error) if can_defer_error(subquery, &error, &cx) => {
+                    SubqueryResult::Failed(Box::new(error))
+                }
                 answer => answer?,
             };
             answers.push(answer);

@@ -4,31 +4,31 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::plan::Seen;
+use sextant_query::plan::NodeStatistics;
 use sextant_values::SqlResult;
 
 use super::Cx;
 use super::node::Node;
 
 /// An executor node wrapped with instrumentation for EXPLAIN ANALYZE.
-pub struct WatchedNode {
+pub struct InstrumentedNode {
     node: Node,
-    seen: Arc<Seen>,
+    seen: Arc<NodeStatistics>,
 }
 
-impl WatchedNode {
-    pub(super) fn new(node: Node, seen: Arc<Seen>) -> WatchedNode {
-        WatchedNode { node, seen }
+impl InstrumentedNode {
+    pub(super) fn new(node: Node, seen: Arc<NodeStatistics>) -> InstrumentedNode {
+        InstrumentedNode { node, seen }
     }
 
-    /// Forwards the hint of [`Node::want_few`] to the wrapped node.
-    pub(super) fn want_few(&mut self, is_one: bool) {
-        self.node.want_few(is_one);
+    /// Forwards the hint of [`Node::hint_early_stop`] to the wrapped node.
+    pub(super) fn hint_early_stop(&mut self, is_one: bool) {
+        self.node.hint_early_stop(is_one);
     }
 
     /// Returns the next batch. For a sort, `keep` is the total number of rows that the consumer needs.
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>, keep: Option<usize>) -> SqlResult<Option<RowBatch>> {
-        let mut cx = Cx { spill: self.seen.spill(), ..cx.part() };
+        let mut cx = Cx { spill: self.seen.spill(), ..cx.reborrow() };
         let next = async {
             match &mut self.node {
                 Node::Sort(sort) => sort.next(&mut cx, keep).await,
@@ -41,7 +41,7 @@ impl WatchedNode {
 
 /// Awaits a batch, and records its row count and the elapsed time.
 pub(super) async fn measured(
-    seen: &Seen,
+    seen: &NodeStatistics,
     next: impl Future<Output = SqlResult<Option<RowBatch>>>,
 ) -> SqlResult<Option<RowBatch>> {
     let began = seen.begin();

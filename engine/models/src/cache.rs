@@ -14,7 +14,7 @@ use crate::buffer::{BufferPool, Step, StorageError};
 use crate::mtr::MiniTxn;
 use crate::space;
 use crate::store::ModelStore;
-use crate::sync::{drawn, point, sleep};
+use crate::sync::{one_in, scheduling_point, sleep};
 
 /// The offsets of two marker bytes, near the start and near the end of a page's body.
 const FRONT: usize = 100;
@@ -68,7 +68,7 @@ impl World {
         block_on(self.pool.run(|| {
             let guard = self.pool.read(PageId(page))?;
             let front = guard[FRONT];
-            point();
+            scheduling_point();
             Ok((front, guard[BACK]))
         }))
     }
@@ -78,10 +78,10 @@ impl World {
     }
 
     /// Checks that the page which `hint` currently resolves to, if any, has its own page number as its markers.
-    fn is_what_it_says(&self, hint: u64) {
+    fn check_hinted_page(&self, hint: u64) {
         let Some((page, guard)) = self.pool.read_hinted(hint) else { return };
         let front = guard[FRONT];
-        point();
+        scheduling_point();
         assert!(page.0 == 0 || (front, guard[BACK]) == (page.0 as u8, page.0 as u8), "page {}", page.0);
     }
 
@@ -93,7 +93,7 @@ impl World {
                     mtr.pool().check_ensured(PageId(page))?;
                     let h = mtr.latch(PageId(page))?;
                     let before = mtr.bytes(h)[FRONT];
-                    point();
+                    scheduling_point();
                     mtr.set(h, FRONT, &[before + 1]);
                     mtr.set(h, BACK, &[before + 1]);
                     Ok(())
@@ -127,10 +127,10 @@ fn crowd(frames: usize, pinning: [&'static [u64]; 2], looking: &'static [u64]) {
         world.spawn(move |world| {
             for &page in order {
                 let pinned = block_on(world.pool.fetch(PageId(page))).expect("fetched");
-                point();
+                scheduling_point();
                 let Ok(guard) = world.pool.read(PageId(page)) else { panic!("pinned page {page} has left") };
                 let front = guard[FRONT];
-                point();
+                scheduling_point();
                 assert_eq!((front, guard[BACK]), (page as u8, page as u8), "page {page}");
                 drop(guard);
                 drop(pinned);
@@ -161,12 +161,12 @@ pub fn hints_against_evictions() {
             for page in order {
                 let found = block_on(world.pool.run(|| {
                     let guard = world.pool.read(PageId(page))?;
-                    world.pool.leave_hint(page, &guard);
+                    world.pool.set_hint(page, &guard);
                     Ok(())
                 }));
                 assert_eq!(found, Ok(()));
-                point();
-                (1..=PAGES).for_each(|hint| world.is_what_it_says(hint));
+                scheduling_point();
+                (1..=PAGES).for_each(|hint| world.check_hinted_page(hint));
             }
         })
     };
@@ -193,7 +193,7 @@ async fn fetch_impatiently(pool: &BufferPool, page: PageId) {
     let mut fetch = pin!(pool.fetch(page));
     poll_fn(|cx| match fetch.as_mut().poll(cx) {
         Poll::Ready(_) => Poll::Ready(()),
-        Poll::Pending if drawn(3) => Poll::Ready(()),
+        Poll::Pending if one_in(3) => Poll::Ready(()),
         Poll::Pending => {
             cx.waker().wake_by_ref();
             Poll::Pending
@@ -233,7 +233,7 @@ pub fn no_change_is_lost() {
     let lag = world.spawn(|world| {
         for _ in 0..2 {
             world.store.memory.hold_vdl(true);
-            (0..20).for_each(|_| point());
+            (0..20).for_each(|_| scheduling_point());
             world.store.memory.hold_vdl(false);
             block_on(sleep(std::time::Duration::ZERO));
         }
@@ -270,7 +270,7 @@ pub fn size_changes_under_readers() {
     let resize = world.spawn(|world| {
         for frames in [2, 3, 1, 3, 2] {
             world.pool.resize_to(frames);
-            point();
+            scheduling_point();
         }
     });
     let threads = [world.count([1, 2, 3], whole), world.count([3, 1, 2], whole), resize];

@@ -6,7 +6,7 @@ use shuttle::future::block_on;
 use crate::buffer::Step;
 use crate::cache::World;
 use crate::mtr::{MiniTxn, PageHandle};
-use crate::sync::point;
+use crate::sync::scheduling_point;
 
 const MARK: usize = 100;
 
@@ -21,7 +21,7 @@ fn count_both(world: &World, pages: [u64; 2]) {
         for page in pages {
             let h = latch(mtr, page)?;
             let before = mtr.bytes(h)[MARK];
-            point();
+            scheduling_point();
             mtr.set(h, MARK, &[before + 1]);
         }
         Ok(())
@@ -32,10 +32,10 @@ fn count_both(world: &World, pages: [u64; 2]) {
 fn both(world: &World) -> [u8; 2] {
     let step = || {
         let first = world.pool.read(PageId(1))?;
-        point();
-        let second = world.pool.read_impatiently(PageId(2))?;
+        scheduling_point();
+        let second = world.pool.read_with_timeout(PageId(2))?;
         let marks = [first[MARK], second[MARK]];
-        point();
+        scheduling_point();
         assert_eq!(marks, [first[MARK], second[MARK]], "a page changed under a shared latch");
         Ok(marks)
     };

@@ -10,7 +10,7 @@ use sextant_redo::{Lsn, Mtr, Page, PageId};
 use sextant_volume::memory::MemoryStore;
 use sextant_volume::{BoxFuture, LogStore, PageImage, Reservation, VolumeError};
 
-use crate::sync::{drawn, point, yield_now};
+use crate::sync::{one_in, scheduling_point, yield_now};
 
 /// The model volume. Its own state uses ordinary synchronization, so accessing it is not a scheduling point.
 pub(crate) struct ModelStore {
@@ -58,7 +58,7 @@ impl ModelStore {
     async fn read(&self, page: PageId) -> Result<Page, VolumeError> {
         let _under_way = self.begin(page);
         yield_now().await;
-        if self.failing.load(Ordering::Relaxed) && drawn(3) {
+        if self.failing.load(Ordering::Relaxed) && one_in(3) {
             return Err(VolumeError::Closed);
         }
         let image = self.memory.read_page(page).await;
@@ -78,7 +78,7 @@ impl LogStore for ModelStore {
     }
 
     fn try_reserve(&self, bytes: u64) -> Option<Reservation> {
-        if drawn(4) {
+        if one_in(4) {
             return None;
         }
         self.reserved.fetch_add(bytes as i64, Ordering::Relaxed);
@@ -99,7 +99,7 @@ impl LogStore for ModelStore {
         self.reserved.fetch_sub(reservation.bytes as i64, Ordering::Relaxed);
         let lsn = self.memory.append(reservation, mtr, on_lsn);
         // The record is in the log, the cached pages are not changed yet.
-        point();
+        scheduling_point();
         lsn
     }
 
@@ -118,7 +118,7 @@ impl LogStore for ModelStore {
             yield_now().await;
             let mut images = Vec::with_capacity(under_way.len());
             for read in under_way {
-                let image = if drawn(4) { None } else { self.memory.read_page(read.1).await.ok() };
+                let image = if one_in(4) { None } else { self.memory.read_page(read.1).await.ok() };
                 images.push(image.map(PageImage::from));
             }
             // The images may be stale by the time they arrive.

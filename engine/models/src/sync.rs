@@ -20,12 +20,12 @@ pub(crate) use shuttle::sync::MutexGuard;
 pub(crate) use shuttle::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
 /// Returns true with a probability of 1 in `n`.
-pub(crate) fn drawn(n: u32) -> bool {
+pub(crate) fn one_in(n: u32) -> bool {
     shuttle::rand::thread_rng().gen_range(0..n) == 0
 }
 
 /// Marks a scheduling point, at which another thread may run.
-pub(crate) fn point() {
+pub(crate) fn scheduling_point() {
     AtomicBool::new(false).load(Ordering::SeqCst);
 }
 
@@ -75,7 +75,7 @@ pub(crate) async fn timeout<F: Future>(limit: Duration, future: F) -> Result<F::
     let mut future = pin!(future);
     poll_fn(|cx| match future.as_mut().poll(cx) {
         Poll::Ready(value) => Poll::Ready(Ok(value)),
-        Poll::Pending if drawn(3) => {
+        Poll::Pending if one_in(3) => {
             pass(limit);
             Poll::Ready(Err(()))
         }
@@ -126,7 +126,7 @@ impl RawRwLock {
             if attempt() {
                 return true;
             }
-            if drawn(3) {
+            if one_in(3) {
                 pass(limit);
                 return false;
             }

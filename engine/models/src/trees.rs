@@ -7,13 +7,13 @@ use shuttle::future::block_on;
 
 use crate::btree::{Direction, Edit, Near, Resume, Tree};
 use crate::cache::World;
-use crate::sync::point;
+use crate::sync::scheduling_point;
 
 /// The value size, large enough that a few entries fill a leaf.
 const VALUE_BYTES: usize = 1800;
 
 #[derive(Clone)]
-struct Grove {
+struct TreeModel {
     world: World,
     tree: Tree,
 }
@@ -28,11 +28,11 @@ fn value(n: u8) -> Vec<u8> {
     vec![n; VALUE_BYTES]
 }
 
-impl Grove {
-    fn new(frames: usize, keys: impl IntoIterator<Item = u8>) -> Grove {
+impl TreeModel {
+    fn new(frames: usize, keys: impl IntoIterator<Item = u8>) -> TreeModel {
         let world = World::new(frames, 0);
         let tree = world.write(Tree::create);
-        let grove = Grove { world, tree };
+        let grove = TreeModel { world, tree };
         keys.into_iter().for_each(|n| grove.put(n));
         grove
     }
@@ -78,7 +78,7 @@ impl Grove {
                 Resume::Continue(next) => from = next,
                 Resume::Done | Resume::Stopped => return all,
             }
-            point();
+            scheduling_point();
         }
     }
 
@@ -95,7 +95,7 @@ impl Grove {
         }
     }
 
-    fn spawn(&self, run: impl FnOnce(Grove) + Send + 'static) -> shuttle::thread::JoinHandle<()> {
+    fn spawn(&self, run: impl FnOnce(TreeModel) + Send + 'static) -> shuttle::thread::JoinHandle<()> {
         let grove = self.clone();
         self.world.spawn(move |_| run(grove))
     }
@@ -121,7 +121,7 @@ impl Grove {
 
 /// Two threads insert until adjacent leaves and the root split, while a third must always find the existing keys.
 pub fn splits_under_readers() {
-    let grove = Grove::new(7, [10, 20, 30]);
+    let grove = TreeModel::new(7, [10, 20, 30]);
     let left = grove.spawn(|grove| [11, 12, 13].into_iter().for_each(|n| grove.put(n)));
     let right = grove.spawn(|grove| [29, 28].into_iter().for_each(|n| grove.put(n)));
     let reader = grove.spawn(|grove| {
@@ -136,8 +136,8 @@ pub fn splits_under_readers() {
 /// Adjacent keys to delete, enough that at least one leaf contains no other keys.
 const GOING: [u8; 8] = [20, 22, 24, 26, 28, 30, 32, 34];
 
-fn with_a_leaf_to_go() -> Grove {
-    Grove::new(8, [10, 11].into_iter().chain(GOING).chain([50, 51]))
+fn with_a_leaf_to_go() -> TreeModel {
+    TreeModel::new(8, [10, 11].into_iter().chain(GOING).chain([50, 51]))
 }
 
 /// One thread empties a leaf, which is unlinked and whose page is reused for another leaf, while other threads are descending to

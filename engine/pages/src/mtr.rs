@@ -148,7 +148,7 @@ impl<'a> MiniTxn<'a> {
         }
         Ok(View::Other(match self.wait() {
             Wait::Forever => self.pool.read(page)?,
-            _ => self.pool.read_impatiently(page)?,
+            _ => self.pool.read_with_timeout(page)?,
         }))
     }
 
@@ -186,12 +186,12 @@ impl<'a> MiniTxn<'a> {
     /// page, and is meant for steps that change a page twice.
     pub fn refresh(&mut self, h: PageHandle) {
         if self.held[h.0].record.is_some() {
-            self.follow(h);
+            self.track_staged(h);
         }
     }
 
     /// Like [`MiniTxn::refresh`], but also takes effect if nothing is staged yet.
-    pub(crate) fn follow(&mut self, h: PageHandle) {
+    pub(crate) fn track_staged(&mut self, h: PageHandle) {
         if self.held[h.0].current.is_some() {
             return;
         }

@@ -176,7 +176,7 @@ pub async fn raise_format(pool: &BufferPool, version: u32) -> Result<(), Storage
 ///
 /// # Errors
 /// As [`format_if_new`].
-pub async fn bring_pages(
+pub async fn copy_origin_pages(
     pool: &BufferPool,
     from: PageId,
     count: u64,

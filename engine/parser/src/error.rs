@@ -40,23 +40,23 @@ impl SyntaxErrorCode {
 }
 
 /// A parse error, boxed so that the parser's results stay small.
-pub(crate) type Refusal = Box<SyntaxError>;
+pub(crate) type BoxedSyntaxError = Box<SyntaxError>;
 
 impl SyntaxError {
     /// Creates an error without a source position.
-    pub(crate) fn new(message: impl Into<String>, code: SyntaxErrorCode) -> Refusal {
+    pub(crate) fn new(message: impl Into<String>, code: SyntaxErrorCode) -> BoxedSyntaxError {
         Box::new(SyntaxError { message: message.into(), code, at: None, hint: None })
     }
 
     /// Creates a syntax error at byte offset `at`.
-    pub(crate) fn at(message: impl Into<String>, at: usize) -> Refusal {
+    pub(crate) fn at(message: impl Into<String>, at: usize) -> BoxedSyntaxError {
         let mut error = SyntaxError::new(message, SyntaxErrorCode::Syntax);
         error.at = Some(at);
         error
     }
 
     /// Creates an "at or near" syntax error that quotes `text[start..end]`.
-    pub(crate) fn near(message: &str, text: &str, start: usize, end: usize) -> Refusal {
+    pub(crate) fn near(message: &str, text: &str, start: usize, end: usize) -> BoxedSyntaxError {
         if start >= text.len() {
             return SyntaxError::at(format!("{message} at end of input"), start);
         }

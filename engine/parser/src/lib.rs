@@ -54,7 +54,7 @@ fn statements(text: &str, backslashes: bool) -> Result<Vec<Parsed>, SyntaxError>
             if p.is_end() {
                 return Ok(statements);
             }
-            let start = p.at();
+            let start = p.next_token_position();
             let statement = p.toplevel_statement()?;
             let start_byte = start.0 as usize;
             statements.push(Parsed { statement, text: start_byte..start_byte + p.text_from(start).len() });
@@ -101,5 +101,5 @@ fn read_with<'a, T>(
     if !parser.is_end() {
         return Err(*parser.unexpected());
     }
-    parser.later.map_or(Ok(tree), |error| Err(*error))
+    parser.deferred_error.map_or(Ok(tree), |error| Err(*error))
 }

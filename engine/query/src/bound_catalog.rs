@@ -4,16 +4,16 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use sextant_catalog::query_layer::{BoundRowExpr, QueryLayer, RowExpr, SystemView};
-use sextant_catalog::{Catalog, CatalogView, ColumnInfo, quoted, stored_expr};
+use sextant_catalog::{Catalog, CatalogSnapshot, ColumnInfo, quoted, stored_expr};
 use sextant_parser::ast::Query;
 use sextant_redo::Lsn;
 use sextant_tables::txn::TransactionSystem;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use crate::bind::{Binder, Scope, SystemTrigger, view_columns};
-use crate::deparse::Over;
+use crate::deparse::DeparseScope;
 use crate::expr::EvalCx;
-use crate::expr::immutable::NOBODY;
+use crate::expr::immutable::DETACHED_SESSION;
 use crate::system::{privilege_views, procedures, typed_views, usage_views, views};
 use crate::{deparse, system};
 
@@ -49,31 +49,31 @@ impl QueryLayer for Builtins {
         text: &str,
         table: &str,
         columns: &[ColumnInfo],
-        view: &Arc<CatalogView>,
+        view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<BoundRowExpr> {
-        let types = Arc::new(view.types_alone());
-        let mut binder = Binder::detached(&NOBODY, types.clone());
+        let types = Arc::new(view.without_relations());
+        let mut binder = Binder::detached(&DETACHED_SESSION, types.clone());
         let (expr, ty) =
-            binder.over_row(&stored_expr::expression(text)?, &Scope::of_columns(columns, table, 0))?;
+            binder.row_expression(&stored_expr::expression(text)?, &Scope::of_columns(columns, table, 0))?;
         let ty = binder.with_default_collation(ty)?;
         let mut inputs = Vec::new();
         expr.columns(&mut inputs);
         inputs.sort_unstable();
         inputs.dedup();
-        let cx = EvalCx::detached(&NOBODY).with_view(&types);
-        let shown = deparse::key(&cx, &types, Over::Columns(0, table, columns), text, true)?;
-        Ok(BoundRowExpr { expr: Box::new(expr), ty, inputs, shown })
+        let cx = EvalCx::detached(&DETACHED_SESSION).with_view(&types);
+        let shown = deparse::index_key(&cx, &types, DeparseScope::Columns(0, table, columns), text, true)?;
+        Ok(BoundRowExpr { expr: Box::new(expr), ty, inputs, display_text: shown })
     }
 
     fn bind_operator(
         &self,
         symbol: &str,
         ty: SqlType,
-        view: &Arc<CatalogView>,
+        view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<Box<dyn RowExpr>> {
         let call = stored_expr::expression(&format!("$1 {symbol} $2"))?;
-        let mut binder = Binder::detached(&NOBODY, Arc::new(view.types_alone()));
-        let (step, result) = binder.step(&call, &[ty, ty])?;
+        let mut binder = Binder::detached(&DETACHED_SESSION, Arc::new(view.without_relations()));
+        let (step, result) = binder.aggregate_support_call(&call, &[ty, ty])?;
         match result.oid {
             oids::BOOL => Ok(Box::new(step.expr)),
             _ => {
@@ -85,8 +85,8 @@ impl QueryLayer for Builtins {
         }
     }
 
-    fn view_columns(&self, query: &Query, view: &Arc<CatalogView>) -> SqlResult<Vec<ColumnInfo>> {
-        view_columns(&Binder::detached(&NOBODY, view.clone()).query(query)?.columns, &[])
+    fn view_columns(&self, query: &Query, view: &Arc<CatalogSnapshot>) -> SqlResult<Vec<ColumnInfo>> {
+        view_columns(&Binder::detached(&DETACHED_SESSION, view.clone()).query(query)?.columns, &[])
     }
 
     fn system_views(&self) -> Vec<&'static SystemView> {

@@ -9,7 +9,7 @@ use sextant_values::{SqlError, SqlType};
 use crate::bind::Variables;
 use crate::encoding::CopyEncoding;
 use crate::parse::ExecutedWithin;
-use crate::rewrite::Fired;
+use crate::rewrite::RuleExpansion;
 use crate::session::transaction_modes::TransactionModes;
 
 /// One statement of a query string.
@@ -23,11 +23,11 @@ pub struct ParsedStatement {
     /// The whole query string, which the positions in the tree refer to.
     pub source: Arc<str>,
     /// Whether this is a cursor's query, which returns row IDs in extra columns after the result columns.
-    pub with_places: bool,
+    pub returns_row_ids: bool,
     /// The variables in scope, if the statement is part of a routine.
     pub variables: Option<Arc<Variables>>,
     /// The rule expansion that produced the statement, if any.
-    pub fired: Option<Arc<Fired>>,
+    pub rule_expansion: Option<Arc<RuleExpansion>>,
 }
 
 impl ParsedStatement {

@@ -12,7 +12,7 @@ use sextant_values::SqlType;
 use super::bind::{Subquery, SubqueryKind, WorkingTable};
 use super::expr::Expr;
 use super::plan;
-use super::plan::{Plan, Shown};
+use super::plan::{ExplainOutput, Plan};
 use crate::session::debug_switches::Rewrites;
 
 /// A subquery with its plan.
@@ -28,27 +28,33 @@ pub struct PlannedSubquery {
 /// A subquery that runs on demand, with the expressions for its outer references.
 #[derive(Debug, Clone)]
 pub struct SubPlan {
-    pub query: Arc<OuterSubquery>,
+    pub query: Arc<CorrelatedSubquery>,
     pub args: Vec<Expr>,
 }
 
 /// The query of a `SubPlan`, which is planned on first use.
 #[derive(Debug)]
-pub struct OuterSubquery {
+pub struct CorrelatedSubquery {
     pub bound: Subquery,
     /// Whether the subquery may return a different result each time.
     pub is_volatile: bool,
     /// The working tables of enclosing recursive CTEs that the subquery reads. Its results are valid for only one of their
     /// iterations.
-    pub working: Vec<Arc<WorkingTable>>,
+    pub outer_working_tables: Vec<Arc<WorkingTable>>,
     rewrites: Rewrites,
     planned: OnceLock<PlannedSubquery>,
 }
 
-impl OuterSubquery {
-    pub fn new(bound: Subquery, rewrites: Rewrites) -> OuterSubquery {
+impl CorrelatedSubquery {
+    pub fn new(bound: Subquery, rewrites: Rewrites) -> CorrelatedSubquery {
         let (is_volatile, working) = (bound.rel.is_volatile(), bound.rel.working_tables());
-        OuterSubquery { is_volatile, working, bound, rewrites, planned: OnceLock::new() }
+        CorrelatedSubquery {
+            is_volatile,
+            outer_working_tables: working,
+            bound,
+            rewrites,
+            planned: OnceLock::new(),
+        }
     }
 
     pub fn planned(&self) -> &PlannedSubquery {
@@ -67,13 +73,13 @@ impl PlannedSubquery {
     }
 
     /// Adds the subquery's plan to EXPLAIN output.
-    pub fn explain(&self, n: usize, shown: &mut Shown<'_>) {
-        shown.subquery(n, self.place(), &self.plan);
+    pub fn explain(&self, n: usize, shown: &mut ExplainOutput<'_>) {
+        shown.subquery(n, self.identity_address(), &self.plan);
     }
 
     /// Returns an address that identifies this subquery. It is that of a field, because the struct's own address may equal that of
     /// its plan.
-    pub fn place(&self) -> usize {
+    pub fn identity_address(&self) -> usize {
         std::ptr::from_ref(&self.kind).addr()
     }
 

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::deferred::Deferred;
-use sextant_catalog::{CatalogView, Relation};
-use sextant_executor::modify::deferred::ask;
+use sextant_catalog::deferred::DeferredChecks;
+use sextant_catalog::{CatalogSnapshot, Relation};
+use sextant_executor::modify::deferred::run_checks;
 use sextant_query::statement::ConstraintSettings;
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
@@ -16,13 +16,13 @@ use crate::routines::plain_cx;
 
 /// Runs all deferred constraint checks and triggers, and applies the ON COMMIT actions of temporary tables. Call this before the
 /// transaction commits. After an error the transaction can only be rolled back.
-pub fn settle<'a>(
+pub fn run_pre_commit<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
-        ask_due(db, ctx, txn, true).await?;
+        run_due_checks(db, ctx, txn, true).await?;
         before_commit(db, ctx, txn).await
     })
 }
@@ -57,33 +57,33 @@ async fn set(
         constraints.push(None);
     }
     for constraint in constraints {
-        Deferred::of(txn).set(constraint, settings.deferred);
+        DeferredChecks::of(txn).set(constraint, settings.deferred);
     }
-    if settings.deferred { Ok(()) } else { ask_due(db, ctx, txn, false).await }
+    if settings.deferred { Ok(()) } else { run_due_checks(db, ctx, txn, false).await }
 }
 
-async fn ask_due(
+async fn run_due_checks(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     txn: &mut Transaction,
     at_commit: bool,
 ) -> SqlResult<()> {
     // Loop, because deferred triggers may queue further checks.
-    while let Some(deferred) = txn.attached_mut::<Deferred>() {
-        let checks = deferred.due(at_commit);
+    while let Some(deferred) = txn.attached_mut::<DeferredChecks>() {
+        let checks = deferred.take_due_checks(at_commit);
         if checks.is_empty() {
             break;
         }
         txn.begin_statement();
         let snapshot = txn.snapshot();
-        ask(checks, &mut plain_cx(db, ctx, txn, &snapshot)).await?;
+        run_checks(checks, &mut plain_cx(db, ctx, txn, &snapshot)).await?;
     }
     Ok(())
 }
 
 /// Returns the OID and deferrability of each constraint with this name, from the first schema on the search path that has any.
 fn named(
-    view: &CatalogView,
+    view: &CatalogSnapshot,
     ctx: &SessionContext,
     schema: Option<&str>,
     name: &str,

@@ -2,15 +2,17 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Events, Firing, Names, RowBatch, TEMPORARY, TableInfo};
+use sextant_catalog::{
+    NameResolver, RowBatch, TEMP_SCHEMA_PREFIX, TableInfo, TriggerEventSet, TriggerFiringTime,
+};
 use sextant_executor::modify::constraints::check_not_null;
-use sextant_executor::modify::foreign_keys::Changes;
-use sextant_executor::modify::leaves::{Leaf, Leaves};
+use sextant_executor::modify::foreign_keys::AfterEventQueue;
+use sextant_executor::modify::leaves::{LeafTable, Leaves};
 use sextant_executor::modify::loading;
-use sextant_executor::modify::moving::moves_away;
+use sextant_executor::modify::moving::trigger_moved_row_error;
 use sextant_executor::modify::statement::end_statement;
-use sextant_executor::{ApplyRules, FireTriggers};
-use sextant_query::bind::{Binder, Referential, Rules, Scope, columns_named};
+use sextant_executor::{EnforceConstraints, FireTriggers};
+use sextant_query::bind::{Binder, ForeignKeyGraph, RowConstraints, Scope, columns_named};
 use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::statement::CopyFilter;
 use sextant_query::{Column, CopySpec, OpenDatabase, SessionContext};
@@ -29,7 +31,7 @@ const BATCH_BYTES: usize = 1 << 20;
 
 /// The part of the input that a COPY FROM error refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum CopyPlace {
+pub enum CopyErrorLocation {
     /// A value of the current row, as an index into [`CopyIn::columns`].
     Column(usize),
     /// The current row.
@@ -64,19 +66,19 @@ pub struct CopyIn {
     null: String,
     force_null: Vec<bool>,
     force_not_null: Vec<bool>,
-    rules: Rules,
+    rules: RowConstraints,
     leaves: Leaves,
-    referential: Referential,
+    referential: ForeignKeyGraph,
     /// The NOT NULL columns, if rows need no other check. `Some` enables the fast path.
     plain: Option<Vec<usize>>,
-    keys: Changes,
+    keys: AfterEventQueue,
     /// Buffered rows, one batch per target table or partition.
     batches: Vec<Batch>,
     /// The number of buffered rows.
     waiting: usize,
     /// The number of the current row.
     number: u64,
-    place: CopyPlace,
+    error_location: CopyErrorLocation,
     /// The bytes of string data in the buffered rows.
     bytes: usize,
     count: u64,
@@ -104,7 +106,7 @@ impl CopyIn {
         };
         loop {
             let (table, version) = find(db, ctx, txn, schema.as_deref(), name)?;
-            if !table.schema.starts_with(TEMPORARY) {
+            if !table.schema.starts_with(TEMP_SCHEMA_PREFIX) {
                 ctx.refuse_if_read_only("COPY FROM")?;
             }
             lock_tables(txn, &[(table.oid, TableLock::RowExclusive)]).await?;
@@ -118,14 +120,14 @@ impl CopyIn {
             let view = db.catalog.view(Some(txn));
             let parts = view.partitions(&table);
             let mut binder = Binder::new(db, ctx, view, &[])?;
-            let rules = binder.rules(&table)?;
+            let rules = binder.row_constraints(&table)?;
             let leaves = Leaves::new(binder.leaves(&table, parts.clone())?);
-            let defaults = binder.defaults_beside(&table, &targets)?;
-            let referential = binder.referential(&table, parts.as_deref())?;
+            let defaults = binder.copy_defaults(&table, &targets)?;
+            let referential = binder.foreign_key_graph(&table, parts.as_deref())?;
             let filter =
                 spec.filter.as_ref().map(|filter| condition(&mut binder, &table, filter)).transpose()?;
-            binder.check_rights()?;
-            binder.refuse_secured(&table)?;
+            binder.check_privileges()?;
+            binder.reject_copy_with_row_security(&table)?;
             let others = binder.tables;
             lock_tables(txn, &others).await?;
             if db.catalog.version(Some(txn)) != version {
@@ -141,26 +143,33 @@ impl CopyIn {
                 .collect();
             if let Some(triggers) = referential.triggers.get(&table.oid) {
                 let snapshot = txn.snapshot();
-                let ctx = ctx.seeing(db.catalog.view(Some(txn)));
+                let ctx = ctx.with_catalog(db.catalog.view(Some(txn)));
                 let mut cx = plain_cx(db, &ctx, txn, &snapshot);
-                triggers.statement(Firing::Before, Events::INSERT, None, None, &mut cx).await?;
+                triggers
+                    .statement(TriggerFiringTime::Before, TriggerEventSet::INSERT, None, None, &mut cx)
+                    .await?;
             }
             let view = db.catalog.view(Some(txn));
             let user_types = UserTypes::needed(
                 targets.iter().map(|n| table.columns[*n].ty),
-                &Names::new(Some(&view), &ctx.session().search_path),
+                &NameResolver::new(Some(&view), &ctx.session().search_path),
             );
             return Ok(CopyIn {
-                plain: plain(&leaves, &rules, &referential, filter.is_none() && defaults.is_empty()),
+                plain: fast_path_not_null_columns(
+                    &leaves,
+                    &rules,
+                    &referential,
+                    filter.is_none() && defaults.is_empty(),
+                ),
                 filter,
                 null: spec.null.clone(),
                 force_null: forced(&table, &columns, &spec.force_null, "FORCE_NULL")?,
                 force_not_null: forced(&table, &columns, &spec.force_not_null, "FORCE_NOT_NULL")?,
                 number: 0,
-                place: CopyPlace::Row,
+                error_location: CopyErrorLocation::Row,
                 user_types,
                 db: db.clone(),
-                ctx: ctx.seeing(view.clone()),
+                ctx: ctx.with_catalog(view.clone()),
                 batches: empty(&leaves),
                 waiting: 0,
                 table,
@@ -170,7 +179,7 @@ impl CopyIn {
                 rules,
                 leaves,
                 referential,
-                keys: Changes::default(),
+                keys: AfterEventQueue::default(),
                 bytes: 0,
                 count: 0,
             });
@@ -197,14 +206,14 @@ impl CopyIn {
 
     /// Returns the part of the input that the last error refers to.
     #[must_use]
-    pub fn place(&self) -> CopyPlace {
-        self.place
+    pub fn place(&self) -> CopyErrorLocation {
+        self.error_location
     }
 
     /// Starts a new input row. Its errors are reported with `number`.
     pub fn begin_row(&mut self, number: u64) {
         self.number = number;
-        self.place = CopyPlace::Row;
+        self.error_location = CopyErrorLocation::Row;
     }
 
     /// Parses a text-format row for [`CopyIn::push_row`]. Expects one field for each of [`CopyIn::columns`], with `None` for NULL.
@@ -229,7 +238,7 @@ impl CopyIn {
             let start = data.len();
             data.resize(start + self.table.columns.len(), Datum::Null);
             self.read_fields(fields, &mut data[start..])?;
-            self.place = CopyPlace::Row;
+            self.error_location = CopyErrorLocation::Row;
             bytes = data[start..].iter().map(Datum::string_bytes).sum();
             match not_null.iter().any(|n| data[start + n].is_null()) {
                 true => Err(check_not_null(&self.table, &data[start..]).err().unwrap_or_else(no_null)),
@@ -259,7 +268,7 @@ impl CopyIn {
         mut fields: impl ExactSizeIterator<Item = Option<&'f str>>,
         row: &mut [Datum],
     ) -> SqlResult<()> {
-        self.place = CopyPlace::Row;
+        self.error_location = CopyErrorLocation::Row;
         let has_extra = match self.columns.len() {
             // An empty line is split into one empty field, even if no column is copied.
             0 => fields.len() > 1 || !fields.all(|field| field.is_none_or(str::is_empty)),
@@ -270,7 +279,7 @@ impl CopyIn {
         }
         for n in 0..self.columns.len() {
             let Some(mut field) = fields.next() else {
-                self.place = CopyPlace::Row;
+                self.error_location = CopyErrorLocation::Row;
                 let message = format!("missing data for column \"{}\"", self.columns[n].name);
                 return Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, message));
             };
@@ -279,7 +288,7 @@ impl CopyIn {
                 Some(text) if self.force_null[n] && text == self.null => field = None,
                 _ => {}
             }
-            self.place = CopyPlace::Column(n);
+            self.error_location = CopyErrorLocation::Column(n);
             if let Some(text) = field {
                 row[self.targets[n]] = decode_text(text, self.columns[n].ty, &self.formatting())?;
             }
@@ -298,13 +307,13 @@ impl CopyIn {
 
     /// Decodes the current row's binary-format value for the `n`th of [`CopyIn::columns`].
     pub fn decode_column(&mut self, bytes: &[u8], n: usize) -> SqlResult<Datum> {
-        self.place = CopyPlace::Column(n);
+        self.error_location = CopyErrorLocation::Column(n);
         decode_binary(bytes, self.columns[n].ty, &self.formatting())
     }
 
     /// Adds a row of already decoded values (binary format).
     pub async fn push(&mut self, txn: &mut Transaction, values: Vec<Datum>) -> SqlResult<()> {
-        self.place = CopyPlace::Row;
+        self.error_location = CopyErrorLocation::Row;
         if values.len() != self.targets.len() {
             let message = "a COPY row does not have the right number of columns";
             return Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, message));
@@ -318,8 +327,8 @@ impl CopyIn {
 
     /// Adds a parsed row, and flushes the batch if it is full.
     pub async fn push_row(&mut self, txn: &mut Transaction, row: Vec<Datum>) -> SqlResult<()> {
-        self.place = CopyPlace::Row;
-        let Some((leaf, row)) = self.make_whole(txn, row).await? else { return Ok(()) };
+        self.error_location = CopyErrorLocation::Row;
+        let Some((leaf, row)) = self.complete_row(txn, row).await? else { return Ok(()) };
         self.bytes += row.iter().map(Datum::string_bytes).sum::<usize>();
         self.batches[leaf].rows.push(row);
         self.batches[leaf].numbers.push(self.number);
@@ -330,7 +339,7 @@ impl CopyIn {
 
     /// Fills in defaults, routes the row to its partition and checks that table's constraints. Returns `None` if WHERE or a BEFORE
     /// trigger skips the row.
-    async fn make_whole(
+    async fn complete_row(
         &mut self,
         txn: &mut Transaction,
         mut row: Vec<Datum>,
@@ -339,11 +348,11 @@ impl CopyIn {
         let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
         for (n, target) in self.targets.iter().enumerate() {
             if self.rules.domains.iter().any(|(column, _)| column == target) {
-                self.place = CopyPlace::Column(n);
+                self.error_location = CopyErrorLocation::Column(n);
                 self.rules.ask_domains(&[*target], &row, &mut cx).await?;
             }
         }
-        self.place = CopyPlace::Row;
+        self.error_location = CopyErrorLocation::Row;
         let mut asked = |eval: &EvalCx<'_>| {
             for (n, default) in &self.defaults {
                 row[*n] = default.eval(&[], eval)?.into_owned();
@@ -353,19 +362,23 @@ impl CopyIn {
         if !cx.compute(&mut asked).await? {
             return Ok(None);
         }
-        let mut at = self.leaves.of(&row)?;
+        let mut at = self.leaves.route(&row)?;
         let before = self.referential.triggers.get(&self.leaves.get(at).table.oid);
-        if let Some(triggers) = before.filter(|triggers| triggers.come_before(Events::INSERT, None)) {
-            let own = self.leaves.get(at).own(&row).into_owned();
-            let seen = triggers.before_row(Events::INSERT, None, Some(own), None, &mut cx).await?;
+        if let Some(triggers) = before.filter(|triggers| triggers.come_before(TriggerEventSet::INSERT, None))
+        {
+            let own = self.leaves.get(at).to_leaf_layout(&row).into_owned();
+            let seen = triggers.before_row(TriggerEventSet::INSERT, None, Some(own), None, &mut cx).await?;
             let Some(seen) = seen else { return Ok(None) };
-            if !self.leaves.stays(at, &seen)? {
-                return Err(moves_away(triggers, &self.leaves.get(at).table, &seen));
+            if !self.leaves.still_belongs(at, &seen)? {
+                return Err(trigger_moved_row_error(triggers, &self.leaves.get(at).table, &seen));
             }
-            (at, row) = self.leaves.finish(self.leaves.get(at).shared(seen), None, &[], &mut cx).await?;
+            (at, row) = self
+                .leaves
+                .route_and_validate(self.leaves.get(at).to_target_layout(seen), None, &[], &mut cx)
+                .await?;
             return Ok(Some((at, row)));
         }
-        self.leaves.finish(row, None, &[], &mut cx).await.map(Some)
+        self.leaves.route_and_validate(row, None, &[], &mut cx).await.map(Some)
     }
 
     /// Inserts the buffered rows.
@@ -384,19 +397,20 @@ impl CopyIn {
         let most = self.ctx.maintenance_memory();
         for (n, (leaf, Batch { rows, numbers })) in batches {
             if let Err(error) = loading::insert(txn, &leaf.table, &rows, Some(&numbers), most).await {
-                self.place = CopyPlace::Written(loading::failed(txn).unwrap_or(self.number));
+                self.error_location =
+                    CopyErrorLocation::Written(loading::take_failed_row(txn).unwrap_or(self.number));
                 return Err(error);
             }
             if self.referential.tables.is_empty() && self.referential.triggers.is_empty() {
                 continue;
             }
-            self.keys.is_divided = self.leaves.is_divided();
+            self.keys.has_child_tables = self.leaves.has_child_tables();
             for row in rows.rows() {
                 let triggers = self.referential.triggers.get(&self.table.oid);
-                self.keys.note_shared(triggers, &self.leaves, None, Some((n, row)));
-                self.keys.note(&self.referential, leaf.table.oid, None, Some(row))?;
+                self.keys.record_transition_row(triggers, &self.leaves, None, Some((n, row)));
+                self.keys.record_row_change(&self.referential, leaf.table.oid, None, Some(row))?;
             }
-            self.keys.relieve(&self.db, &self.ctx).await?;
+            self.keys.spill_if_needed(&self.db, &self.ctx).await?;
         }
         Ok(())
     }
@@ -410,8 +424,8 @@ impl CopyIn {
     ) -> BoxFuture<'a, SqlResult<()>> {
         Box::pin(async {
             let closed = loading::finish(txn, result).await;
-            if let Some(number) = loading::failed(txn) {
-                self.place = CopyPlace::Written(number);
+            if let Some(number) = loading::take_failed_row(txn) {
+                self.error_location = CopyErrorLocation::Written(number);
             }
             closed
         })
@@ -424,32 +438,39 @@ impl CopyIn {
 
     async fn end(mut self, txn: &mut Transaction) -> SqlResult<u64> {
         self.flush(txn).await?;
-        loading::settle(txn).await?;
+        loading::flush_pending_keys(txn).await?;
         let snapshot = txn.snapshot();
         let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
-        let moved = self.keys.moved.clone();
+        let moved = self.keys.transition_tables.clone();
         end_statement(self.keys, &self.referential, &mut cx).await?;
         if let Some(triggers) = self.referential.triggers.get(&self.table.oid) {
-            triggers.statement(Firing::After, Events::INSERT, None, moved.as_deref(), &mut cx).await?;
+            triggers
+                .statement(TriggerFiringTime::After, TriggerEventSet::INSERT, None, moved.as_deref(), &mut cx)
+                .await?;
         }
         if let Some(view) = self.ctx.view() {
-            self.db.catalog.refuse_remade(txn, view, std::iter::once(self.table.oid))?;
+            self.db.catalog.check_not_altered_in_use(txn, view, std::iter::once(self.table.oid))?;
         }
         Ok(self.count)
     }
 }
 
 /// Returns the NOT NULL columns if rows need no other check and no computed value.
-fn plain(leaves: &Leaves, rules: &Rules, referential: &Referential, is_whole: bool) -> Option<Vec<usize>> {
+fn fast_path_not_null_columns(
+    leaves: &Leaves,
+    rules: &RowConstraints,
+    referential: &ForeignKeyGraph,
+    is_whole: bool,
+) -> Option<Vec<usize>> {
     let leaf = leaves.get(0);
-    let asks_nothing = |rules: &Rules| {
+    let asks_nothing = |rules: &RowConstraints| {
         rules.generated.is_empty()
             && rules.checks.is_empty()
             && rules.partition.is_none()
             && rules.domains.is_empty()
     };
     let is_plain = is_whole
-        && !leaves.is_divided()
+        && !leaves.has_child_tables()
         && asks_nothing(rules)
         && asks_nothing(&leaf.rules)
         && referential.triggers.is_empty();
@@ -462,7 +483,8 @@ fn no_null() -> SqlError {
 }
 
 fn empty(leaves: &Leaves) -> Vec<Batch> {
-    let batch = |leaf: &Leaf| Batch { rows: RowBatch::new(leaf.table.columns.len()), numbers: Vec::new() };
+    let batch =
+        |leaf: &LeafTable| Batch { rows: RowBatch::new(leaf.table.columns.len()), numbers: Vec::new() };
     leaves.all().iter().map(batch).collect()
 }
 
@@ -490,7 +512,7 @@ fn forced(table: &TableInfo, columns: &[Column], named: &[String], option: &str)
 
 /// Binds the WHERE condition against the table's columns.
 fn condition(binder: &mut Binder<'_>, table: &TableInfo, filter: &CopyFilter) -> SqlResult<Expr> {
-    let (condition, ty) = binder.over_row(&filter.0, &Scope::of_table(table, &table.name))?;
+    let (condition, ty) = binder.row_expression(&filter.0, &Scope::of_table(table, &table.name))?;
     if !binder.subqueries.is_empty() {
         let message = "cannot use subquery in COPY FROM WHERE condition";
         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_executor::{Keeping, KeptRows};
+use sextant_executor::{CursorRetention, CursorRows};
 use sextant_parser::ast::FetchDirection as To;
 use sextant_query::{CursorInfo, CursorOptions, OpenDatabase, RowPlace, SessionContext};
 use sextant_redo::Lsn;
@@ -26,7 +26,7 @@ pub struct RoutineCursor {
     /// The time the cursor was opened, in microseconds since 2000-01-01 UTC.
     pub created: i64,
     /// The rows fetched so far.
-    pub rows: KeptRows,
+    pub rows: CursorRows,
     /// The 1-based number of the current row, or 0 before the first row.
     pub at: u64,
     /// The table rows that the current row came from, for WHERE CURRENT OF.
@@ -39,13 +39,13 @@ pub struct RoutineCursor {
 
 /// A transaction's open routine cursors, by name.
 #[derive(Default)]
-struct Open {
+struct OpenCursors {
     // The mutex only makes the contents `Sync`. Code that modifies them has exclusive access to the transaction.
     all: Mutex<BTreeMap<Box<str>, RoutineCursor>>,
     opened: usize,
 }
 
-impl Attached for Open {
+impl Attached for OpenCursors {
     fn committed(&mut self, _: Lsn) {}
 
     fn mark(&self) -> usize {
@@ -59,7 +59,7 @@ impl Attached for Open {
 
 /// Returns the error for a backward fetch on a cursor that cannot scroll.
 #[must_use]
-pub fn only_forward() -> SqlError {
+pub fn forward_only_error() -> SqlError {
     SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, "cursor can only scan forward")
         .hint("Declare it with SCROLL option to enable backward scan.")
 }
@@ -73,16 +73,16 @@ impl RoutineCursor {
         variable: &str,
     ) -> RoutineCursor {
         let keeping = match scroll {
-            Some(true) => Keeping::All,
-            Some(false) => Keeping::Last,
-            None => Keeping::InMemory,
+            Some(true) => CursorRetention::All,
+            Some(false) => CursorRetention::Last,
+            None => CursorRetention::InMemory,
         };
         RoutineCursor {
             execution: Some(execution),
             prepared,
             options: CursorOptions { scroll, ..CursorOptions::default() },
             created: now_micros(),
-            rows: KeptRows::new(db, ctx, keeping),
+            rows: CursorRows::new(db, ctx, keeping),
             at: 0,
             places: None,
             variable: variable.into(),
@@ -103,7 +103,11 @@ impl RoutineCursor {
     }
 
     /// Moves the cursor. Returns the number of rows moved over and the new current row.
-    pub(crate) async fn go(&mut self, to: To, txn: &mut Transaction) -> SqlResult<(u64, Option<Vec<Datum>>)> {
+    pub(crate) async fn move_to(
+        &mut self,
+        to: To,
+        txn: &mut Transaction,
+    ) -> SqlResult<(u64, Option<Vec<Datum>>)> {
         let (before, steps) = (self.at, |count: Option<i64>| count.unwrap_or(i64::MAX));
         let target = match to {
             To::Forward(count) => before.saturating_add_signed(steps(count)),
@@ -116,7 +120,7 @@ impl RoutineCursor {
             }
         };
         if target < before && self.options.scroll == Some(false) {
-            return Err(only_forward());
+            return Err(forward_only_error());
         }
         let is_there = self.reach(target, txn).await? && target > 0;
         let (first, last) = (self.rows.forgotten(), self.rows.count());
@@ -131,7 +135,7 @@ impl RoutineCursor {
             return Ok((passed, None));
         }
         if target <= first {
-            return Err(only_forward());
+            return Err(forward_only_error());
         }
         let Some(row) = self.rows.get(target - 1).await? else { return Ok((passed, None)) };
         self.places = Some(self.prepared.places(row));
@@ -154,10 +158,10 @@ impl RoutineCursor {
 
 /// Registers a new cursor with the transaction.
 pub(crate) fn open(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
-    if txn.attached::<Open>().is_none() {
-        txn.attach(Box::new(Open::default()));
+    if txn.attached::<OpenCursors>().is_none() {
+        txn.attach(Box::new(OpenCursors::default()));
     }
-    if let Some(open) = txn.attached_mut::<Open>() {
+    if let Some(open) = txn.attached_mut::<OpenCursors>() {
         let serial = open.opened;
         open.opened += 1;
         open.all.get_mut().insert(name.into(), RoutineCursor { serial, ..cursor });
@@ -166,7 +170,7 @@ pub(crate) fn open(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
 
 /// Returns a cursor that [`take_cursor`] removed to the transaction.
 pub(crate) fn put_back(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
-    if let Some(open) = txn.attached_mut::<Open>() {
+    if let Some(open) = txn.attached_mut::<OpenCursors>() {
         open.all.get_mut().insert(name.into(), cursor);
     }
 }
@@ -174,23 +178,23 @@ pub(crate) fn put_back(txn: &mut Transaction, name: &str, cursor: RoutineCursor)
 /// Whether a routine cursor with this name is open.
 #[must_use]
 pub fn has_cursor(txn: &Transaction, name: &str) -> bool {
-    txn.attached::<Open>().is_some_and(|open| open.all.lock().contains_key(name))
+    txn.attached::<OpenCursors>().is_some_and(|open| open.all.lock().contains_key(name))
 }
 
 /// Returns the query of the routine cursor with this name, if there is one.
 #[must_use]
 pub fn cursor_query(txn: &Transaction, name: &str) -> Option<Arc<Prepared>> {
-    txn.attached::<Open>()?.all.lock().get(name).map(|cursor| cursor.prepared.clone())
+    txn.attached::<OpenCursors>()?.all.lock().get(name).map(|cursor| cursor.prepared.clone())
 }
 
 /// Removes a routine cursor from the transaction and returns it.
 pub fn take_cursor(txn: &mut Transaction, name: &str) -> Option<RoutineCursor> {
-    txn.attached_mut::<Open>()?.all.get_mut().remove(name)
+    txn.attached_mut::<OpenCursors>()?.all.get_mut().remove(name)
 }
 
 /// Closes all cursors that routines have opened.
 pub fn close_cursors(txn: &mut Transaction) {
-    if let Some(open) = txn.attached_mut::<Open>() {
+    if let Some(open) = txn.attached_mut::<OpenCursors>() {
         open.all.get_mut().clear();
     }
 }
@@ -198,14 +202,14 @@ pub fn close_cursors(txn: &mut Transaction) {
 /// Returns the `pg_cursors` rows of all routine cursors.
 #[must_use]
 pub fn routine_cursors(txn: &Transaction) -> Vec<CursorInfo> {
-    let Some(open) = txn.attached::<Open>() else { return Vec::new() };
+    let Some(open) = txn.attached::<OpenCursors>() else { return Vec::new() };
     open.all.lock().iter().map(|(name, cursor)| cursor.info(name)).collect()
 }
 
 /// Resolves a name in WHERE CURRENT OF: the cursor with that name, or else the newest cursor opened through a variable with that
 /// name.
-pub(crate) fn named(txn: &Transaction, name: &str) -> Option<CursorInfo> {
-    let all = txn.attached::<Open>()?.all.lock();
+pub(crate) fn find_for_current_of(txn: &Transaction, name: &str) -> Option<CursorInfo> {
+    let all = txn.attached::<OpenCursors>()?.all.lock();
     let of_variable = || {
         let own = all.iter().filter(|(_, cursor)| &*cursor.variable == name);
         own.max_by_key(|(_, cursor)| cursor.serial).map(|(_, cursor)| cursor)

@@ -12,7 +12,7 @@ use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
 use sextant_volume::{BoxFuture, LogStore};
 
-use crate::ddl::drop_leftovers;
+use crate::ddl::drop_orphaned_temp_schemas;
 
 /// A handle to an open database. It dereferences to the database's state, so it can be passed to every function of this crate.
 pub struct Database(Arc<OpenDatabase>);
@@ -28,8 +28,8 @@ impl Deref for Database {
 /// Drops the temporary tables that sessions have left behind, and starts automatic ANALYZE.
 fn on_open(database: &Arc<OpenDatabase>) -> BoxFuture<'_, SqlResult<()>> {
     Box::pin(async move {
-        drop_leftovers(database).await?;
-        analyze::watch(database);
+        drop_orphaned_temp_schemas(database).await?;
+        analyze::start_auto_analyze(database);
         Ok(())
     })
 }
@@ -84,7 +84,7 @@ impl Database {
         self: &'a Arc<Database>,
         name: &'a str,
         is_superuser: bool,
-    ) -> BoxFuture<'a, SqlResult<Entered>> {
+    ) -> BoxFuture<'a, SqlResult<DatabaseConnection>> {
         Box::pin(async move {
             let slot = self.0.connect(name, is_superuser).await?;
             let database = if Arc::ptr_eq(&slot, &self.0) {
@@ -92,25 +92,25 @@ impl Database {
             } else {
                 Arc::new(Database(Arc::clone(&slot)))
             };
-            Ok(Entered { database, slot })
+            Ok(DatabaseConnection { database, slot })
         })
     }
 }
 
 /// A session's connection to a database. The session counts as connected until this is dropped.
-pub struct Entered {
+pub struct DatabaseConnection {
     database: Arc<Database>,
     slot: SessionSlot,
 }
 
-impl Entered {
+impl DatabaseConnection {
     /// Resolves when the database is dropped. On a replica, the writer can drop a database that has sessions.
     pub async fn dropped(&self) {
         self.slot.dropped().await;
     }
 }
 
-impl Deref for Entered {
+impl Deref for DatabaseConnection {
     type Target = Arc<Database>;
 
     fn deref(&self) -> &Arc<Database> {

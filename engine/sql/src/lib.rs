@@ -35,23 +35,23 @@ pub mod catalog {
     pub use sextant_query::BoundCatalog as Catalog;
 }
 
-pub use commit::{set_constraints, settle};
-pub use copy::{CopyIn, CopyPlace};
+pub use commit::{run_pre_commit, set_constraints};
+pub use copy::{CopyErrorLocation, CopyIn};
 pub use cursors::{
-    RoutineCursor, close_cursors, cursor_query, has_cursor, only_forward, routine_cursors, take_cursor,
+    RoutineCursor, close_cursors, cursor_query, forward_only_error, has_cursor, routine_cursors, take_cursor,
 };
 pub use ddl::{drop_temporary, has_temporary, reindex, reindex_all, reindex_concurrently};
 pub use function_call::call_of;
-pub use handle::{Database, Entered};
+pub use handle::{Database, DatabaseConnection};
 pub use password::set_first_password;
 pub use prepare::{
     Execution, Prepared, change_databases, create_database, execute, index_concurrently, prepare,
     rename_database, type_oids,
 };
 pub use sextant_catalog::{
-    FollowerState, Formula, ReceiverState, Replication, RowBatch, STACK_BYTES, search_path,
+    FollowerState, IndexExpr, ReceiverState, Replication, RowBatch, STACK_BYTES, search_path,
 };
-pub use sextant_executor::{Keeping, KeptRows, allow_processors};
+pub use sextant_executor::{CursorRetention, CursorRows, set_max_processors};
 pub use sextant_query::{
     AuditTrail, AuditedChange, ChangeClass, Channels, Column, ConstraintSettings, CopyEncoding, CopyFormat,
     CopySpec, CursorInfo, CursorOptions, Encryption, ExecutedWithin, HostRule, HostRuleColumns, Identity,

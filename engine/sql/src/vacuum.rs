@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_catalog::{Commented, Relation, TableInfo};
-use sextant_executor::analyze::{is_analyzed, keep, learn, learn_within};
+use sextant_catalog::{ObjectAddress, Relation, TableInfo};
+use sextant_executor::analyze::{
+    analyze_in_transaction, compute_statistics, is_analyzable, store_statistics,
+};
 use sextant_query::bind::find_relation;
 use sextant_query::{Notice, OpenDatabase, SessionContext, VacuumSpec};
 use sextant_tables::txn::{Isolation, LockWait, TableLock, Transaction, TxnError};
@@ -12,7 +14,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 
 /// How long ANALYZE waits for a table lock held by concurrent DDL.
-const PATIENCE: Duration = Duration::from_secs(5);
+const ANALYZE_LOCK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Runs VACUUM or ANALYZE and returns the command tag. Each table is processed in its own transactions. The exception is ANALYZE
 /// in a transaction that has written, which runs in that transaction so that it sees the uncommitted tables and rows.
@@ -56,7 +58,7 @@ async fn run(
     }
     let tag = if spec.vacuum { "VACUUM" } else { "ANALYZE" };
     for table in tables {
-        let on = Commented::Relation(table.oid, 0);
+        let on = ObjectAddress::Relation(table.oid, 0);
         if !view.owns(ctx.role(), on) && !view.owns(ctx.role(), view.this_database()) {
             // Skip system tables silently when no table was named.
             if all && table.is_system() {
@@ -66,37 +68,37 @@ async fn run(
             let message =
                 format!("skipping \"{}\" --- only table or database owner can {verb} it", table.name);
             let fields = SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message);
-            ctx.tell(Notice { severity: "WARNING", fields });
+            ctx.queue_notice(Notice { severity: "WARNING", fields });
             continue;
         }
         if spec.vacuum {
-            one(db, &table, all).await?;
+            vacuum_table(db, &table, all).await?;
         }
-        if !spec.analyze || !is_analyzed(&table) {
+        if !spec.analyze || !is_analyzable(&table) {
             continue;
         }
         if let Some(txn) = txn.as_deref_mut() {
-            learn_within(db, txn, table.oid).await?;
-        } else if !analyzed(db, &table, all).await? && !all {
+            analyze_in_transaction(db, txn, table.oid).await?;
+        } else if !analyze_table(db, &table, all).await? && !all {
             let message = format!("skipping analyze of \"{}\" --- lock not available", table.name);
             let fields = SqlError::new(sqlstate::LOCK_NOT_AVAILABLE, message);
-            ctx.tell(Notice { severity: "WARNING", fields });
+            ctx.queue_notice(Notice { severity: "WARNING", fields });
         }
     }
     Ok(tag)
 }
 
 /// Collects and stores statistics for a table. Returns false if the table lock was not available.
-async fn analyzed(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bool) -> SqlResult<bool> {
-    let patience = if skip_locked { Duration::from_millis(1) } else { PATIENCE };
-    match learn(db, table.oid, Some(patience)).await? {
-        Some(learned) => keep(db, &[learned]).await.map(|()| true),
+async fn analyze_table(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bool) -> SqlResult<bool> {
+    let patience = if skip_locked { Duration::from_millis(1) } else { ANALYZE_LOCK_TIMEOUT };
+    match compute_statistics(db, table.oid, Some(patience)).await? {
+        Some(learned) => store_statistics(db, &[learned]).await.map(|()| true),
         None => Ok(false),
     }
 }
 
 /// Vacuums one table, using its latest definition. With `skip_locked`, skips the table if it is locked.
-async fn one(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bool) -> SqlResult<()> {
+async fn vacuum_table(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bool) -> SqlResult<()> {
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     let wait = if skip_locked { LockWait::NoWait } else { LockWait::Block };
     match txn.lock_table(table.oid, TableLock::ShareUpdateExclusive, wait).await {

@@ -15,7 +15,7 @@ const ADDRESSES_MAX: usize = 100;
 
 /// Failed login counts by client address. Callers pass the current time, measured from any fixed origin.
 #[derive(Debug, Default)]
-pub(super) struct Logins(BTreeMap<Option<IpAddr>, Sum>);
+pub(super) struct FailedLogins(BTreeMap<Option<IpAddr>, Sum>);
 
 #[derive(Debug)]
 struct Sum {
@@ -25,7 +25,7 @@ struct Sum {
     last: Option<AuditRecord>,
 }
 
-impl Logins {
+impl FailedLogins {
     /// Counts a failed login. Returns the record if it must be reported immediately.
     pub(super) fn failed(&mut self, mut record: AuditRecord, now: Duration) -> Option<AuditRecord> {
         if self.0.len() >= ADDRESSES_MAX && !self.0.contains_key(&record.address) {
@@ -84,7 +84,7 @@ mod tests {
 
     #[test]
     fn a_flood_is_a_record_a_minute() {
-        let (mut logins, second) = (Logins::default(), Duration::from_secs(1));
+        let (mut logins, second) = (FailedLogins::default(), Duration::from_secs(1));
         let told = (0..600).filter_map(|n| logins.failed(failure(7), second * n / 10)).count();
         assert_eq!((told, logins.due(59 * second, false).len()), (1, 0));
         let sums = logins.due(60 * second, false);
@@ -95,7 +95,7 @@ mod tests {
 
     #[test]
     fn many_addresses_are_summed_as_one() {
-        let (mut logins, now) = (Logins::default(), Duration::ZERO);
+        let (mut logins, now) = (FailedLogins::default(), Duration::ZERO);
         let told: Vec<_> = (0..1000).filter_map(|n| logins.failed(failure(n), now)).collect();
         assert_eq!(told.len(), ADDRESSES_MAX + 1);
         assert_eq!(told.last().map(|last| last.address), Some(None));

@@ -27,8 +27,8 @@ use parking_lot::Mutex;
 use sextant_meta::{AuditClass, AuditRecord, MetaClient, MetaError};
 
 use classes::Classes;
-use logins::Logins;
-pub(crate) use session::OfSession;
+use logins::FailedLogins;
+pub(crate) use session::SessionAudit;
 
 /// The interval between sends of the queued records.
 const EVERY: Duration = Duration::from_secs(1);
@@ -48,7 +48,7 @@ pub struct Trail {
     by: String,
     classes: Classes,
     waiting: Mutex<Waiting>,
-    logins: Mutex<Logins>,
+    logins: Mutex<FailedLogins>,
     began: Instant,
     /// The id of the next record. Ids count up from a random number.
     next: AtomicU64,
@@ -106,7 +106,7 @@ impl Trail {
     }
 
     /// Audits a successful or failed reload of configuration files.
-    pub(crate) fn read_again(&self, what: &str, outcome: Result<String, &str>) {
+    pub(crate) fn record_reload(&self, what: &str, outcome: Result<String, &str>) {
         let (text, outcome) = match outcome {
             Ok(text) => (text, "in force".to_owned()),
             Err(error) => (String::new(), format!("refused: {error}")),
@@ -217,7 +217,7 @@ mod tests {
     fn what_waits_is_bounded_and_sent_in_parts() {
         let trail = Trail::new("a", Classes::default());
         for n in 0..WAITING_MAX + 5 {
-            trail.read_again("rules", Ok(format!("{n} {}", "x".repeat(990))));
+            trail.record_reload("rules", Ok(format!("{n} {}", "x".repeat(990))));
         }
         let mut waiting = trail.waiting.lock();
         assert_eq!((waiting.records.len(), waiting.lost), (WAITING_MAX, 5));

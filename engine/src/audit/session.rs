@@ -10,14 +10,14 @@ use super::Trail;
 
 /// The audit trail as used by one session.
 #[derive(Debug)]
-pub(crate) struct OfSession {
+pub(crate) struct SessionAudit {
     pub(crate) trail: Arc<Trail>,
     pub(crate) user: String,
     pub(crate) database: String,
     pub(crate) address: IpAddr,
 }
 
-impl AuditTrail for OfSession {
+impl AuditTrail for SessionAudit {
     fn wants(&self, class: ChangeClass) -> bool {
         self.trail.classes.has(class)
     }

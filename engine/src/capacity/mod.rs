@@ -25,10 +25,10 @@ use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
 use crate::config::EngineConfig;
-use crate::replica::Source;
+use crate::replica::ReplicationSource;
 use crate::server::Server;
 use cgroup::Cgroup;
-use plan::{Bounds, Plan, Size, Used, What};
+use plan::{Bounds, Plan, ResourceUsage, ScaledResource, Size};
 
 /// The interval between load samples.
 const LOOK: Duration = Duration::from_secs(1);
@@ -49,7 +49,7 @@ static STEPS: LazyLock<IntCounterVec> = LazyLock::new(|| {
     let help = "Autoscaling steps, by resource and direction";
     let steps = register_int_counter_vec!("sextant_engine_capacity_steps_total", help, &["what", "to"])
         .expect("registered once");
-    for what in [What::Cache, What::Processors] {
+    for what in [ScaledResource::Cache, ScaledResource::Processors] {
         ["more", "less"].into_iter().for_each(|to| steps.with_label_values(&[what.name(), to]).inc_by(0));
     }
     steps
@@ -62,11 +62,11 @@ pub(crate) fn register_metrics() {
     LazyLock::force(&STEPS);
 }
 
-impl What {
+impl ScaledResource {
     fn name(self) -> &'static str {
         match self {
-            What::Cache => "cache",
-            What::Processors => "processors",
+            ScaledResource::Cache => "cache",
+            ScaledResource::Processors => "processors",
         }
     }
 }
@@ -142,7 +142,7 @@ impl Capacity {
     pub(crate) fn make_room(&self, pages: usize, pool: &BufferPool) {
         let mut plan = self.plan.lock();
         plan.make_room(pages.saturating_mul(PAGE_SIZE));
-        pool.resize(plan.now().cache_bytes);
+        pool.resize(plan.current_size().cache_bytes);
     }
 
     /// Makes the writer's size this replica's minimum, because the replica may be promoted.
@@ -154,7 +154,12 @@ impl Capacity {
 
     /// Samples the load, resizes the cache and the CPU allowance, and reports the size to replicas that may be promoted. Never
     /// returns.
-    pub(crate) async fn tend(&self, pool: &Arc<BufferPool>, server: &Server, source: Option<&Source>) {
+    pub(crate) async fn run_autoscaler(
+        &self,
+        pool: &Arc<BufferPool>,
+        server: &Server,
+        source: Option<&ReplicationSource>,
+    ) {
         let mut before = Measured::now(pool, server);
         let mut applied = None;
         self.apply(&mut applied, pool, server).await;
@@ -174,28 +179,28 @@ impl Capacity {
                 self.apply(&mut applied, pool, server).await;
             }
             if let Some(source) = source {
-                let Size { cache_bytes, processors } = self.plan.lock().now();
-                source.say(WriterState {
+                let Size { cache_bytes, processors } = self.plan.lock().current_size();
+                source.set_writer_state(WriterState {
                     cache_bytes: cache_bytes as u64,
                     processors_m: (processors * 1000.0) as u32,
-                    quiet_s: server.quiet_for().as_secs(),
+                    quiet_s: server.idle_time().as_secs(),
                     ..WriterState::default()
                 });
             }
         }
     }
 
-    fn step(&self, used: Used, pool: &BufferPool) {
+    fn step(&self, used: ResourceUsage, pool: &BufferPool) {
         let mut plan = self.plan.lock();
-        let before = plan.now();
+        let before = plan.current_size();
         for step in plan.look(self.began.elapsed(), used, || pool.take_references() * PAGE_SIZE) {
             let (from, to, is_more) = match step.what {
-                What::Cache => {
+                ScaledResource::Cache => {
                     let mib = |bytes: usize| format!("{} MiB", bytes >> 20);
                     let (from, to) = (before.cache_bytes, step.to.cache_bytes);
                     (mib(from), mib(to), to > from)
                 }
-                What::Processors => {
+                ScaledResource::Processors => {
                     let (from, to) = (before.processors, step.to.processors);
                     (format!("{from:.2}"), format!("{to:.2}"), to > from)
                 }
@@ -207,8 +212,8 @@ impl Capacity {
                 why = step.why,
                 "autoscaling changed the engine's {}",
                 match step.what {
-                    What::Cache => "page cache",
-                    What::Processors => "share of processors",
+                    ScaledResource::Cache => "page cache",
+                    ScaledResource::Processors => "share of processors",
                 }
             );
         }
@@ -217,7 +222,7 @@ impl Capacity {
     /// Applies the planned cache size and CPU allowance. `applied` is the size in effect. It is `None` if some frames could not be
     /// released yet, in which case the next call retries.
     async fn apply(&self, applied: &mut Option<Size>, pool: &Arc<BufferPool>, server: &Server) {
-        let planned = self.plan.lock().now();
+        let planned = self.plan.lock().current_size();
         if *applied == Some(planned) {
             return;
         }
@@ -254,14 +259,14 @@ impl Measured {
         }
     }
 
-    fn since(&self, before: &Measured) -> Used {
+    fn since(&self, before: &Measured) -> ResourceUsage {
         let elapsed = (self.at - before.at).as_secs_f64().max(0.001);
         let a_second = |now: Duration, before| now.saturating_sub(before).as_secs_f64() / elapsed;
         let came_back = self.came_back.saturating_sub(before.came_back) * PAGE_SIZE as u64;
-        Used {
+        ResourceUsage {
             processors: a_second(self.processors, before.processors),
             waiting: a_second(self.waited, before.waited),
-            came_back,
+            reread_bytes: came_back,
         }
     }
 }

@@ -40,19 +40,19 @@ pub(crate) struct Bounds {
 
 /// The resource usage since the last sample.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Used {
+pub(crate) struct ResourceUsage {
     /// The average number of CPUs in use.
     pub(crate) processors: f64,
     /// The average number of session threads waiting for their turn to run.
     pub(crate) waiting: f64,
     /// The bytes of pages that were read again shortly after their eviction.
-    pub(crate) came_back: u64,
+    pub(crate) reread_bytes: u64,
 }
 
 /// One scaling decision.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Step {
-    pub(crate) what: What,
+    pub(crate) what: ScaledResource,
     pub(crate) to: Size,
     /// The reason, for the log.
     pub(crate) why: String,
@@ -60,7 +60,7 @@ pub(crate) struct Step {
 
 /// The resource that a [`Step`] changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum What {
+pub(crate) enum ScaledResource {
     Cache,
     Processors,
 }
@@ -69,7 +69,7 @@ pub(crate) enum What {
 #[derive(Debug)]
 pub(crate) struct Plan {
     bounds: Bounds,
-    now: Size,
+    current_size: Size,
     /// The minimum size: that of the writer, which this engine may replace.
     least: Size,
     /// When the cache size and the CPU allowance last changed, in that order.
@@ -98,12 +98,12 @@ impl Plan {
     /// Creates a plan that starts at the minimum size.
     pub(crate) fn new(bounds: Bounds) -> Plan {
         let now = Size { cache_bytes: *bounds.cache_bytes.start(), processors: *bounds.processors.start() };
-        Plan { bounds, now, least: now, changed: [Duration::ZERO; 2], busiest: 0.0 }
+        Plan { bounds, current_size: now, least: now, changed: [Duration::ZERO; 2], busiest: 0.0 }
     }
 
     /// Returns the current size.
-    pub(crate) fn now(&self) -> Size {
-        self.now
+    pub(crate) fn current_size(&self) -> Size {
+        self.current_size
     }
 
     /// Sets the minimum size to that of the writer, which this engine may replace.
@@ -113,8 +113,8 @@ impl Plan {
 
     /// Grows the planned cache size to hold `bytes` of prewarmed pages.
     pub(crate) fn make_room(&mut self, bytes: usize) {
-        let wanted = Size { cache_bytes: bytes.max(self.now.cache_bytes), ..self.now };
-        self.now = self.bounds.clamp(wanted);
+        let wanted = Size { cache_bytes: bytes.max(self.current_size.cache_bytes), ..self.current_size };
+        self.current_size = self.bounds.clamp(wanted);
     }
 
     /// Returns the scaling steps to take at `now`. `used_lately` returns the bytes of pages accessed since its previous call, and
@@ -122,52 +122,52 @@ impl Plan {
     pub(crate) fn look(
         &mut self,
         now: Duration,
-        used: Used,
+        used: ResourceUsage,
         used_lately: impl FnOnce() -> usize,
     ) -> Vec<Step> {
         let mut steps = Vec::new();
         self.busiest = self.busiest.max(used.processors);
         let cache = self.cache(now, used, used_lately);
         steps.extend(cache.and_then(|(bytes, why)| {
-            self.go(What::Cache, now, Size { cache_bytes: bytes, ..self.now }, why)
+            self.go(ScaledResource::Cache, now, Size { cache_bytes: bytes, ..self.current_size }, why)
         }));
         let processors = self.processors(now, used);
         steps.extend(processors.and_then(|(processors, why)| {
             self.busiest = 0.0;
-            self.go(What::Processors, now, Size { processors, ..self.now }, why)
+            self.go(ScaledResource::Processors, now, Size { processors, ..self.current_size }, why)
         }));
         steps
     }
 
-    fn go(&mut self, what: What, now: Duration, to: Size, why: String) -> Option<Step> {
+    fn go(&mut self, what: ScaledResource, now: Duration, to: Size, why: String) -> Option<Step> {
         self.changed[what as usize] = now;
         let to = self.bounds.clamp(to);
-        (std::mem::replace(&mut self.now, to) != to).then_some(Step { what, to, why })
+        (std::mem::replace(&mut self.current_size, to) != to).then_some(Step { what, to, why })
     }
 
-    fn is_calm(&self, what: What, now: Duration) -> bool {
+    fn is_calm(&self, what: ScaledResource, now: Duration) -> bool {
         now.saturating_sub(self.changed[what as usize]) >= CALM
     }
 
     fn cache(
         &self,
         now: Duration,
-        used: Used,
+        used: ResourceUsage,
         used_lately: impl FnOnce() -> usize,
     ) -> Option<(usize, String)> {
-        let bytes = self.now.cache_bytes;
-        if used.came_back >= CAME_BACK * PAGE && bytes < *self.bounds.cache_bytes.end() {
-            let wanted = bytes + bytes.max(2 * used.came_back as usize);
+        let bytes = self.current_size.cache_bytes;
+        if used.reread_bytes >= CAME_BACK * PAGE && bytes < *self.bounds.cache_bytes.end() {
+            let wanted = bytes + bytes.max(2 * used.reread_bytes as usize);
             return Some((
                 wanted,
-                format!("{} recently evicted pages were read again", used.came_back / PAGE),
+                format!("{} recently evicted pages were read again", used.reread_bytes / PAGE),
             ));
         }
         if bytes < self.least.cache_bytes {
             return Some((self.least.cache_bytes, "matching the writer's cache size".to_owned()));
         }
         let least = self.least.cache_bytes.max(*self.bounds.cache_bytes.start());
-        if bytes == least || !self.is_calm(What::Cache, now) {
+        if bytes == least || !self.is_calm(ScaledResource::Cache, now) {
             return None;
         }
         let used = used_lately();
@@ -179,8 +179,8 @@ impl Plan {
         })
     }
 
-    fn processors(&self, now: Duration, used: Used) -> Option<(f64, String)> {
-        let allowed = self.now.processors;
+    fn processors(&self, now: Duration, used: ResourceUsage) -> Option<(f64, String)> {
+        let allowed = self.current_size.processors;
         let is_wanted = used.processors >= BUSY * allowed || used.waiting >= WAITING;
         if is_wanted && allowed < *self.bounds.processors.end() {
             let why = format!("{:.2} were used, and {:.2} threads waited", used.processors, used.waiting);
@@ -190,7 +190,7 @@ impl Plan {
             return Some((self.least.processors, "matching the writer's processor allowance".to_owned()));
         }
         let least = self.least.processors.max(*self.bounds.processors.start());
-        if allowed <= least || !self.is_calm(What::Processors, now) {
+        if allowed <= least || !self.is_calm(ScaledResource::Processors, now) {
             return None;
         }
         let less = (allowed - allowed / PART as f64).max(least);
@@ -211,20 +211,23 @@ mod tests {
         Plan::new(Bounds { cache_bytes: 64 * MIB..=1024 * MIB, processors: 0.5..=4.0 })
     }
 
-    fn second(plan: &mut Plan, at: u64, used: Used, lately: usize) -> Vec<Step> {
+    fn second(plan: &mut Plan, at: u64, used: ResourceUsage, lately: usize) -> Vec<Step> {
         plan.look(Duration::from_secs(at), used, || lately)
     }
 
     #[test]
     fn a_load_that_comes_gets_what_it_wants_within_seconds() {
         let mut plan = plan();
-        let used =
-            |plan: &Plan| Used { processors: plan.now().processors, waiting: 0.0, came_back: 3000 * PAGE };
+        let used = |plan: &Plan| ResourceUsage {
+            processors: plan.current_size().processors,
+            waiting: 0.0,
+            reread_bytes: 3000 * PAGE,
+        };
         for at in 1..=4 {
             let used = used(&plan);
             assert!(!second(&mut plan, at, used, 0).is_empty());
         }
-        assert_eq!(plan.now(), Size { cache_bytes: 1024 * MIB, processors: 4.0 });
+        assert_eq!(plan.current_size(), Size { cache_bytes: 1024 * MIB, processors: 4.0 });
         let used = used(&plan);
         assert_eq!(second(&mut plan, 5, used, 0), [], "there is no more");
     }
@@ -233,11 +236,11 @@ mod tests {
     fn a_load_that_goes_gives_back_slowly_and_never_what_is_used() {
         let mut plan = plan();
         plan.make_room(1024 * MIB);
-        let idle = Used::default();
-        let mut sizes = vec![plan.now().cache_bytes / MIB];
+        let idle = ResourceUsage::default();
+        let mut sizes = vec![plan.current_size().cache_bytes / MIB];
         for at in 1..3600 {
             for step in second(&mut plan, at, idle, 300 * MIB) {
-                assert_eq!(step.what, What::Cache);
+                assert_eq!(step.what, ScaledResource::Cache);
                 assert!(step.why.contains("300 MiB"), "{}", step.why);
                 sizes.push(step.to.cache_bytes / MIB);
             }
@@ -250,46 +253,46 @@ mod tests {
     #[test]
     fn a_busy_second_keeps_processors_for_a_minute() {
         let mut plan = plan();
-        let busy = |processors| Used { processors, ..Used::default() };
+        let busy = |processors| ResourceUsage { processors, ..ResourceUsage::default() };
         for at in 1..=3 {
             second(&mut plan, at, busy(4.0), 0);
         }
-        assert_eq!(plan.now().processors, 4.0);
+        assert_eq!(plan.current_size().processors, 4.0);
         for at in 4..3600 {
             let steps = second(&mut plan, at, busy(if at % 30 == 0 { 3.0 } else { 0.0 }), 0);
             assert_eq!(steps, [], "at {at} s");
         }
-        assert_eq!(plan.now().processors, 4.0);
+        assert_eq!(plan.current_size().processors, 4.0);
         for at in 3600..7200 {
             second(&mut plan, at, busy(0.0), 0);
         }
-        assert_eq!(plan.now().processors, 0.5);
+        assert_eq!(plan.current_size().processors, 0.5);
     }
 
     #[test]
     fn sessions_that_are_held_back_get_more_although_little_is_used() {
         let mut plan = plan();
         for at in 1..=3 {
-            second(&mut plan, at, Used { processors: 0.1, waiting: 0.5, came_back: 0 }, 0);
+            second(&mut plan, at, ResourceUsage { processors: 0.1, waiting: 0.5, reread_bytes: 0 }, 0);
         }
-        assert_eq!(plan.now().processors, 4.0);
+        assert_eq!(plan.current_size().processors, 4.0);
     }
 
     #[test]
     fn an_engine_that_may_take_anothers_place_is_as_large() {
         let mut plan = plan();
         plan.follow(Size { cache_bytes: 512 * MIB, processors: 64.0 });
-        let steps = second(&mut plan, 1, Used::default(), 0);
+        let steps = second(&mut plan, 1, ResourceUsage::default(), 0);
         assert_eq!(steps.len(), 2);
-        assert_eq!(plan.now(), Size { cache_bytes: 512 * MIB, processors: 4.0 });
+        assert_eq!(plan.current_size(), Size { cache_bytes: 512 * MIB, processors: 4.0 });
         for at in 2..600 {
-            assert_eq!(second(&mut plan, at, Used::default(), 0), [], "it stays so");
+            assert_eq!(second(&mut plan, at, ResourceUsage::default(), 0), [], "it stays so");
         }
         plan.follow(Size { cache_bytes: 0, processors: 0.0 });
         for at in 600..7200 {
-            second(&mut plan, at, Used::default(), 0);
+            second(&mut plan, at, ResourceUsage::default(), 0);
         }
-        assert_eq!(plan.now(), Size { cache_bytes: 64 * MIB, processors: 0.5 });
+        assert_eq!(plan.current_size(), Size { cache_bytes: 64 * MIB, processors: 0.5 });
     }
 
     #[test]
@@ -298,8 +301,11 @@ mod tests {
         assert!(bounds.is_fixed());
         let mut plan = Plan::new(bounds);
         for at in 0..300 {
-            let used =
-                Used { processors: if at < 100 { 2.0 } else { 0.0 }, waiting: 1.0, came_back: 5000 * PAGE };
+            let used = ResourceUsage {
+                processors: if at < 100 { 2.0 } else { 0.0 },
+                waiting: 1.0,
+                reread_bytes: 5000 * PAGE,
+            };
             assert_eq!(second(&mut plan, at, used, 0), []);
         }
     }

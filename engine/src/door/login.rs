@@ -7,7 +7,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use sextant_sql::catalog::CatalogView;
+use sextant_sql::catalog::CatalogSnapshot;
 use sextant_sql::{Database, Login};
 use sextant_values::password::{Key, Scram, Verifier, keyed_hash, md5_digits};
 use sextant_values::{SqlError, SqlResult, now_micros};
@@ -15,7 +15,7 @@ use subtle::ConstantTimeEq;
 
 use super::rules::{Caller, ClientCertificate, Method, Network, Surroundings};
 use super::scram::{self, Mechanism};
-use super::{Door, asks_for_passwords, metrics, tls};
+use super::{Authenticator, asks_for_passwords, metrics, tls};
 use crate::session::{Failure, codes};
 use crate::wire::cursor::Cursor;
 use crate::wire::{Wire, backend};
@@ -27,7 +27,7 @@ const LOOK: Duration = Duration::from_millis(100);
 
 /// The unauthenticated identity and origin of a client, from its startup packet.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Claim<'a> {
+pub(crate) struct LoginRequest<'a> {
     pub(crate) user: &'a str,
     pub(crate) database: &'a str,
     /// The client's address. For a connection through a trusted proxy, this is the address that the proxy reports.
@@ -37,7 +37,7 @@ pub(crate) struct Claim<'a> {
 }
 
 /// A successfully authenticated client.
-pub(crate) struct Admitted {
+pub(crate) struct Authenticated {
     pub(crate) login: Login,
     /// The client key, if the client authenticated with SCRAM.
     pub(crate) client_key: Option<Key>,
@@ -45,7 +45,7 @@ pub(crate) struct Admitted {
 
 /// The reason for a failed login, for the log and metrics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Why {
+pub(super) enum LoginFailure {
     Rules,
     NoRole,
     NoLogin,
@@ -58,51 +58,51 @@ pub(super) enum Why {
     Protocol,
 }
 
-impl Why {
-    pub(super) const ALL: [Why; 10] = [
-        Why::Rules,
-        Why::NoRole,
-        Why::NoLogin,
-        Why::NoPassword,
-        Why::Expired,
-        Why::WrongPassword,
-        Why::OtherMethod,
-        Why::Certificate,
-        Why::TooManyTries,
-        Why::Protocol,
+impl LoginFailure {
+    pub(super) const ALL: [LoginFailure; 10] = [
+        LoginFailure::Rules,
+        LoginFailure::NoRole,
+        LoginFailure::NoLogin,
+        LoginFailure::NoPassword,
+        LoginFailure::Expired,
+        LoginFailure::WrongPassword,
+        LoginFailure::OtherMethod,
+        LoginFailure::Certificate,
+        LoginFailure::TooManyTries,
+        LoginFailure::Protocol,
     ];
 
     /// Returns the metric label.
     pub(super) fn label(self) -> &'static str {
         match self {
-            Why::Rules => "rules",
-            Why::NoRole => "no_role",
-            Why::NoLogin => "no_login",
-            Why::NoPassword => "no_password",
-            Why::Expired => "expired",
-            Why::WrongPassword => "wrong_password",
-            Why::OtherMethod => "other_method",
-            Why::Certificate => "certificate",
-            Why::TooManyTries => "too_many_tries",
-            Why::Protocol => "protocol",
+            LoginFailure::Rules => "rules",
+            LoginFailure::NoRole => "no_role",
+            LoginFailure::NoLogin => "no_login",
+            LoginFailure::NoPassword => "no_password",
+            LoginFailure::Expired => "expired",
+            LoginFailure::WrongPassword => "wrong_password",
+            LoginFailure::OtherMethod => "other_method",
+            LoginFailure::Certificate => "certificate",
+            LoginFailure::TooManyTries => "too_many_tries",
+            LoginFailure::Protocol => "protocol",
         }
     }
 
     /// Returns the description for the log.
     fn text(self) -> &'static str {
         match self {
-            Why::Rules => "rejected by the hba_file rules",
-            Why::NoRole => "there is no such role",
-            Why::NoLogin => "the role may not log in",
-            Why::NoPassword => "the role has no password",
-            Why::Expired => "the role's password has expired (VALID UNTIL)",
-            Why::WrongPassword => "the password is wrong",
-            Why::OtherMethod => {
+            LoginFailure::Rules => "rejected by the hba_file rules",
+            LoginFailure::NoRole => "there is no such role",
+            LoginFailure::NoLogin => "the role may not log in",
+            LoginFailure::NoPassword => "the role has no password",
+            LoginFailure::Expired => "the role's password has expired (VALID UNTIL)",
+            LoginFailure::WrongPassword => "the password is wrong",
+            LoginFailure::OtherMethod => {
                 "the role has an md5 password, but the rule requires scram-sha-256: set the password again"
             }
-            Why::Certificate => "the client certificate is missing or names another user",
-            Why::TooManyTries => "too many failed logins from this address",
-            Why::Protocol => "the client broke the protocol",
+            LoginFailure::Certificate => "the client certificate is missing or names another user",
+            LoginFailure::TooManyTries => "too many failed logins from this address",
+            LoginFailure::Protocol => "the client broke the protocol",
         }
     }
 }
@@ -111,7 +111,7 @@ impl Why {
 enum Stop {
     /// The client disconnected, as psql does to prompt for a password.
     Gone,
-    Refused(Why, SqlError),
+    Refused(LoginFailure, SqlError),
     Wire(Failure),
 }
 
@@ -123,17 +123,17 @@ impl From<crate::wire::WireError> for Stop {
 
 impl From<SqlError> for Stop {
     fn from(error: SqlError) -> Stop {
-        Stop::Refused(Why::Protocol, error)
+        Stop::Refused(LoginFailure::Protocol, error)
     }
 }
 
 /// The role memberships and network interfaces that pg_hba.conf rules can refer to.
-struct World<'a> {
-    view: &'a CatalogView,
+struct HbaContext<'a> {
+    view: &'a CatalogSnapshot,
     role: Option<u32>,
 }
 
-impl Surroundings for World<'_> {
+impl Surroundings for HbaContext<'_> {
     fn is_member(&self, of: &str) -> bool {
         let of = self.view.role_named(of).map(|role| role.oid);
         self.role.zip(of).is_some_and(|(role, of)| self.view.was_granted(role, of))
@@ -154,24 +154,24 @@ impl Surroundings for World<'_> {
     }
 }
 
-impl Door {
+impl Authenticator {
     /// Authenticates the client. Returns `None` if the client disconnected.
     ///
     /// # Errors
     /// The error to send to the client. A rejected login has already been logged.
-    pub(crate) async fn admit(
+    pub(crate) async fn authenticate(
         &self,
         wire: &mut Wire,
-        claim: Claim<'_>,
+        claim: LoginRequest<'_>,
         database: &Database,
-    ) -> Result<Option<Admitted>, Failure> {
+    ) -> Result<Option<Authenticated>, Failure> {
         match self.converse(wire, claim, database).await {
             Ok(admitted) => Ok(Some(admitted)),
             Err(Stop::Gone) => Ok(None),
             Err(Stop::Wire(failure)) => Err(failure),
             Err(Stop::Refused(why, error)) => {
                 metrics::FAILURES.with_label_values(&[why.label()]).inc();
-                let Claim { user, database, peer, .. } = claim;
+                let LoginRequest { user, database, peer, .. } = claim;
                 tracing::warn!(target: "audit", %peer, ?user, ?database, "login failed: {}", why.text());
                 self.trail.refused_login(peer.ip().to_canonical(), user, database, why.text());
                 Err(Failure::Fatal(error))
@@ -182,9 +182,9 @@ impl Door {
     async fn converse(
         &self,
         wire: &mut Wire,
-        claim: Claim<'_>,
+        claim: LoginRequest<'_>,
         database: &Database,
-    ) -> Result<Admitted, Stop> {
+    ) -> Result<Authenticated, Stop> {
         let login = sextant_sql::login(database, claim.user, claim.database)?;
         let address = claim.peer.ip().to_canonical();
         let rules = self.rules.read().clone();
@@ -195,18 +195,20 @@ impl Door {
             None => (Method::Md5, ClientCertificate::Any),
             Some(rules) => {
                 let view = database.catalog.view(None);
-                let world = World { view: &view, role: login.is_role.then_some(login.role) };
-                let Claim { user, database, .. } = claim;
+                let world = HbaContext { view: &view, role: login.is_role.then_some(login.role) };
+                let LoginRequest { user, database, .. } = claim;
                 let encrypted = wire.is_encrypted() || claim.encrypted;
                 let caller = Caller { user, database, address, encrypted };
                 match rules.find(&caller, &world) {
                     Some(rule) if rule.method != Method::Reject => (rule.method, rule.certificate),
-                    found => return Err(Stop::Refused(Why::Rules, rejected(&caller, found.is_some()))),
+                    found => {
+                        return Err(Stop::Refused(LoginFailure::Rules, rejected(&caller, found.is_some())));
+                    }
                 }
             }
         };
         if certificate != ClientCertificate::Any && wire.certificate().is_none() {
-            return Err(refused(Why::Certificate, "connection requires a valid client certificate"));
+            return Err(refused(LoginFailure::Certificate, "connection requires a valid client certificate"));
         }
         let client_key = match method {
             Method::Scram | Method::Md5 | Method::Password => {
@@ -218,13 +220,13 @@ impl Door {
         let named = || wire.certificate().and_then(tls::common_name).is_some_and(|name| name == claim.user);
         if certificate == ClientCertificate::Named && !named() {
             let message = format!("certificate authentication failed for user \"{}\"", claim.user);
-            return Err(refused(Why::Certificate, message));
+            return Err(refused(LoginFailure::Certificate, message));
         }
         if !login.is_role && !is_open {
-            return Err(refused(Why::NoRole, format!("role \"{}\" does not exist", claim.user)));
+            return Err(refused(LoginFailure::NoRole, format!("role \"{}\" does not exist", claim.user)));
         }
-        login.admit().map_err(|error| Stop::Refused(Why::NoLogin, error))?;
-        Ok(Admitted { login, client_key })
+        login.admit().map_err(|error| Stop::Refused(LoginFailure::NoLogin, error))?;
+        Ok(Authenticated { login, client_key })
     }
 
     /// Returns how long to delay the rejection of a wrong password, or `None` if too many attempts are already being delayed.
@@ -253,18 +255,21 @@ impl Door {
                 codes::TOO_MANY_CONNECTIONS,
                 format!("too many failed logins as user \"{}\" from this address", login.name),
             );
-            return Err(Stop::Refused(Why::TooManyTries, error.hint("Wait a minute, and try again.")));
+            return Err(Stop::Refused(
+                LoginFailure::TooManyTries,
+                error.hint("Wait a minute, and try again."),
+            ));
         };
         let known = verifier(login, method);
-        let stand_in = scram::nobody(&secret, &login.name);
+        let stand_in = scram::mock_verifier(&secret, &login.name);
         // `Some` if the password is correct, holding the client key if SCRAM was used.
         let keyless = |fits: bool| fits.then_some(None);
         let (fits, why) = match known {
             Ok(Verifier::Md5(digits)) if method == Method::Md5 => {
-                (keyless(md5(wire, &digits).await?), Why::WrongPassword)
+                (keyless(md5(wire, &digits).await?), LoginFailure::WrongPassword)
             }
             known => {
-                let why = known.as_ref().err().copied().unwrap_or(Why::WrongPassword);
+                let why = known.as_ref().err().copied().unwrap_or(LoginFailure::WrongPassword);
                 let fits = match (method, known) {
                     (Method::Password, known) => {
                         keyless(in_clear(wire, &login.name, known.ok(), stand_in).await?)
@@ -288,16 +293,16 @@ impl Door {
 }
 
 /// Returns the role's password verifier, or the reason why it has no usable one.
-fn verifier(login: &Login, method: Method) -> Result<Verifier, Why> {
+fn verifier(login: &Login, method: Method) -> Result<Verifier, LoginFailure> {
     if !login.is_role {
-        return Err(Why::NoRole);
+        return Err(LoginFailure::NoRole);
     }
-    let kept = login.password.as_deref().and_then(Verifier::parse).ok_or(Why::NoPassword)?;
+    let kept = login.password.as_deref().and_then(Verifier::parse).ok_or(LoginFailure::NoPassword)?;
     if login.valid_until.is_some_and(|end| end < now_micros()) {
-        return Err(Why::Expired);
+        return Err(LoginFailure::Expired);
     }
     match kept {
-        Verifier::Md5(_) if method == Method::Scram => Err(Why::OtherMethod),
+        Verifier::Md5(_) if method == Method::Scram => Err(LoginFailure::OtherMethod),
         kept => Ok(kept),
     }
 }
@@ -310,7 +315,7 @@ fn secret(database: &Database) -> Option<Key> {
     Some(keyed_hash(&Key::default(), &[b"salts of nobody", verifier.as_bytes()]))
 }
 
-fn refused(why: Why, message: impl Into<String>) -> Stop {
+fn refused(why: LoginFailure, message: impl Into<String>) -> Stop {
     Stop::Refused(why, SqlError::new(codes::INVALID_AUTHORIZATION, message))
 }
 
@@ -350,7 +355,7 @@ fn password(body: &Bytes) -> SqlResult<&str> {
 }
 
 async fn md5(wire: &mut Wire, digits: &str) -> Result<bool, Stop> {
-    let salt: [u8; 4] = chance()?;
+    let salt: [u8; 4] = random_bytes()?;
     backend::ask_md5_password(&mut wire.out, salt);
     let body = answer(wire, "password").await?;
     let expected = format!("md5{}", md5_digits(&[digits.as_bytes(), &salt]));
@@ -398,7 +403,7 @@ async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
         }
         len => Bytes::copy_from_slice(cursor.take(len.try_into().unwrap_or(usize::MAX)).map_err(malformed)?),
     };
-    let (challenge, text) = scram::begin(mechanism, binding.as_deref(), &first, verifier, chance()?)?;
+    let (challenge, text) = scram::begin(mechanism, binding.as_deref(), &first, verifier, random_bytes()?)?;
     backend::continue_sasl(&mut wire.out, &text);
     let last = answer(wire, "SASL").await?;
     Ok(challenge.finish(&last)?.map(|(text, client_key)| {
@@ -407,7 +412,7 @@ async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
     }))
 }
 
-fn chance<const N: usize>() -> SqlResult<[u8; N]> {
+fn random_bytes<const N: usize>() -> SqlResult<[u8; N]> {
     let mut bytes = [0; N];
     let filled = getrandom::fill(&mut bytes);
     filled.map_err(|error| {

@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use prometheus::{IntCounterVec, IntGauge, Opts, register_int_counter_vec, register_int_gauge};
 
-use super::login::Why;
+use super::login::LoginFailure;
 
 /// Logins that failed, by reason.
 pub(super) static FAILURES: LazyLock<IntCounterVec> = LazyLock::new(|| {
@@ -30,7 +30,7 @@ static CERTIFICATE_ENDS: LazyLock<IntGauge> = LazyLock::new(|| {
 /// Registers the metrics, so that they are exported from startup.
 pub(crate) fn register() {
     LazyLock::force(&CERTIFICATE_ENDS);
-    Why::ALL.iter().for_each(|why| _ = FAILURES.with_label_values(&[why.label()]));
+    LoginFailure::ALL.iter().for_each(|why| _ = FAILURES.with_label_values(&[why.label()]));
     for outcome in ["done", "failed"] {
         HANDSHAKES.with_label_values(&[outcome]);
     }

@@ -36,11 +36,11 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::audit::Trail;
 use crate::audit::classes::Classes;
-pub(crate) use login::{Admitted, Claim};
+pub(crate) use login::{Authenticated, LoginRequest};
 pub(crate) use metrics::{HANDSHAKES, register as register_metrics};
 use rules::{ClientCertificate, Connections, Network, Rules};
 use tls::Tls;
-use tries::Tries;
+use tries::LoginThrottle;
 
 /// The interval between checks for changed certificate files.
 const LOOK: Duration = Duration::from_secs(2);
@@ -55,7 +55,7 @@ pub struct Files {
 }
 
 /// The authenticator for SQL clients: it holds the current pg_hba.conf rules, the TLS configuration and the login throttle.
-pub struct Door {
+pub struct Authenticator {
     files: Files,
     /// The address of the SQL port.
     listen: SocketAddr,
@@ -63,7 +63,7 @@ pub struct Door {
     proxies: Vec<Network>,
     rules: RwLock<Option<Arc<Rules>>>,
     tls: RwLock<Option<Arc<Tls>>>,
-    tries: Mutex<Tries>,
+    tries: Mutex<LoginThrottle>,
     /// The time origin for `tries`.
     opened: Instant,
     /// The secret for the mock SCRAM salts of nonexistent users, used while no superuser has a password.
@@ -72,13 +72,13 @@ pub struct Door {
     trail: Arc<Trail>,
 }
 
-impl Door {
+impl Authenticator {
     /// Loads the rules and TLS files for the SQL port at `listen`.
     ///
     /// # Errors
     /// A message that names the file, the line and the cause.
-    pub fn new(files: Files, listen: SocketAddr) -> Result<Arc<Door>, String> {
-        Door::noting(files, (listen, Vec::new()), Trail::new("", Classes::default()))
+    pub fn new(files: Files, listen: SocketAddr) -> Result<Arc<Authenticator>, String> {
+        Authenticator::noting(files, (listen, Vec::new()), Trail::new("", Classes::default()))
     }
 
     /// Like [`Door::new`], but with an audit trail and the networks of trusted proxies.
@@ -89,13 +89,13 @@ impl Door {
         files: Files,
         (listen, proxies): (SocketAddr, Vec<Network>),
         trail: Arc<Trail>,
-    ) -> Result<Arc<Door>, String> {
+    ) -> Result<Arc<Authenticator>, String> {
         let rules = files.rules.as_deref().map(|path| files.read_rules(path)).transpose()?;
         let tls = files.tls.as_ref().map(tls::Files::load).transpose().map_err(|error| error.to_string())?;
         let mut secret = Key::default();
         getrandom::fill(&mut secret)
             .map_err(|error| format!("could not get random numbers from the operating system: {error}"))?;
-        let door = Door {
+        let door = Authenticator {
             files,
             listen,
             proxies,
@@ -112,8 +112,8 @@ impl Door {
 
     /// Creates an authenticator for a loopback port, without rules or TLS.
     #[must_use]
-    pub fn plain() -> Arc<Door> {
-        Arc::new(Door {
+    pub fn plain() -> Arc<Authenticator> {
+        Arc::new(Authenticator {
             files: Files::default(),
             listen: SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0),
             proxies: Vec::new(),
@@ -127,7 +127,7 @@ impl Door {
     }
 
     /// Whether `address` belongs to a trusted proxy, which may report its client's address.
-    pub(crate) fn believes(&self, address: IpAddr) -> bool {
+    pub(crate) fn is_trusted_proxy(&self, address: IpAddr) -> bool {
         self.proxies.iter().any(|network| network.contains(address.to_canonical()))
     }
 
@@ -147,7 +147,7 @@ impl Door {
     }
 
     /// Reloads all files on SIGHUP, and the certificates whenever they change. Never returns.
-    pub async fn watch(self: Arc<Door>) -> Infallible {
+    pub async fn watch(self: Arc<Authenticator>) -> Infallible {
         let mut hangups = signal(SignalKind::hangup()).ok();
         let mut seen = self.files.stamps();
         loop {
@@ -164,27 +164,27 @@ impl Door {
             let door = Arc::clone(&self);
             let before = seen.clone();
             // Read on a blocking thread, so that a hung file system does not stall other tasks.
-            if let Ok(now) = tokio::task::spawn_blocking(move || door.look(asked, &before)).await {
+            if let Ok(now) = tokio::task::spawn_blocking(move || door.reload(asked, &before)).await {
                 seen = now;
             }
         }
     }
 
     /// Reloads all files if `asked`, or the TLS files if they changed. Returns their metadata for change detection.
-    fn look(&self, asked: bool, before: &[Stamp]) -> Vec<Stamp> {
+    fn reload(&self, asked: bool, before: &[Stamp]) -> Vec<Stamp> {
         let now = self.files.stamps();
         if asked && let Some(path) = &self.files.rules {
             match self.files.read_rules(path) {
                 Ok(rules) => {
                     tracing::info!(file = %path.display(), "authentication rules reloaded; they apply to new connections");
                     *self.rules.write() = Some(Arc::new(rules));
-                    self.trail.read_again("rules read again", Ok(path.display().to_string()));
+                    self.trail.record_reload("rules read again", Ok(path.display().to_string()));
                 }
                 Err(error) => {
                     tracing::error!(
                         "could not reload the authentication rules; keeping the previous rules: {error}"
                     );
-                    self.trail.read_again("rules read again", Err(&error));
+                    self.trail.record_reload("rules read again", Err(&error));
                 }
             }
         }
@@ -196,11 +196,11 @@ impl Door {
                     tracing::info!(file = %files.certificate.display(), "certificate reloaded; it applies to new connections");
                     self.take_tls(Some(tls));
                     let file = files.certificate.display().to_string();
-                    self.trail.read_again("certificate read again", Ok(file));
+                    self.trail.record_reload("certificate read again", Ok(file));
                 }
                 Err(error) => {
                     tracing::error!("could not reload the certificate; keeping the previous one: {error}");
-                    self.trail.read_again("certificate read again", Err(&error.to_string()));
+                    self.trail.record_reload("certificate read again", Err(&error.to_string()));
                 }
             }
         }
@@ -228,7 +228,7 @@ impl Door {
     }
 }
 
-impl Door {
+impl Authenticator {
     /// Returns the rules in the file on disk for `pg_hba_file_rules`. They may not be loaded yet, so errors are visible before a
     /// reload.
     pub(crate) fn host_rules(&self) -> Vec<HostRule> {
@@ -298,23 +298,23 @@ mod tests {
         let write = |text: &str| std::fs::write(&path, text).expect("written");
         let files = Files { rules: Some(path.clone()), tls: None };
         write("host all all all trust\nhost all all all magic");
-        let error = Door::new(files.clone(), everywhere()).err().expect("refused");
+        let error = Authenticator::new(files.clone(), everywhere()).err().expect("refused");
         assert!(error.contains("pg_hba.conf, line 2: invalid authentication method \"magic\""), "{error}");
         write("hostssl all all all cert");
-        let error = Door::new(files.clone(), everywhere()).err().expect("refused");
+        let error = Authenticator::new(files.clone(), everywhere()).err().expect("refused");
         assert!(error.contains("line 1") && error.contains("ssl_ca_file"), "{error}");
 
         write("host all all all reject");
-        let door = Door::new(files, everywhere()).expect("good rules");
+        let door = Authenticator::new(files, everywhere()).expect("good rules");
         let now = || door.rules.read().clone().expect("rules");
         let first = now();
         write("host all all all");
-        door.look(true, &[]);
+        door.reload(true, &[]);
         assert_eq!(now(), first);
         write("host all all all md5");
-        door.look(false, &[]);
+        door.reload(false, &[]);
         assert_eq!(now(), first, "only who asks gets new rules");
-        door.look(true, &[]);
+        door.reload(true, &[]);
         assert_eq!(now().iter().next().map(|rule| rule.method), Some(rules::Method::Md5));
     }
 
@@ -332,15 +332,16 @@ mod tests {
         let (first, second) = (make(), make());
         write("crt", first.cert.pem());
         write("key", first.signing_key.serialize_pem());
-        let door = Door::new(Files { rules: None, tls: Some(tls) }, everywhere()).expect("good files");
+        let door =
+            Authenticator::new(Files { rules: None, tls: Some(tls) }, everywhere()).expect("good files");
         let binding = || door.tls().and_then(|tls| tls.binding.clone());
         let (before, seen) = (binding(), door.files.stamps());
-        assert_eq!(door.look(false, &seen), seen);
+        assert_eq!(door.reload(false, &seen), seen);
         write("crt", second.cert.pem());
-        let seen = door.look(false, &seen);
+        let seen = door.reload(false, &seen);
         assert_eq!(binding(), before, "its key is still the old one's");
         write("key", second.signing_key.serialize_pem());
-        door.look(false, &seen);
+        door.reload(false, &seen);
         assert_ne!(binding(), before);
     }
 }

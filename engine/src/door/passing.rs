@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use rustls::crypto::aws_lc_rs::hpke::DH_KEM_X25519_HKDF_SHA256_AES_256 as SUITE;
 use rustls::crypto::hpke::{Hpke, HpkePublicKey};
 use sextant_node::router_key::PURPOSE;
-pub(crate) use sextant_node::router_key::{ASKS, TELLS};
+pub(crate) use sextant_node::router_key::{LOGIN_KEY_PARAMETER, ROUTER_KEY_PARAMETER};
 use sextant_values::password::Key;
 
 /// Encrypts the client key for the router's public key. Returns `None` if the router's key is invalid.

@@ -60,7 +60,7 @@ pub struct Challenge {
 /// Returns a mock verifier for a user that has none. Like a real one, its salt is stable for a given `user`. No password matches
 /// its keys.
 #[must_use]
-pub fn nobody(secret: &Key, user: &str) -> Scram {
+pub fn mock_verifier(secret: &Key, user: &str) -> Scram {
     let derived = |what: &[u8]| keyed_hash(secret, &[what, user.as_bytes()]);
     let salt = derived(b"salt")[..SALT_BYTES].to_vec();
     Scram { iterations: ITERATIONS, salt, stored_key: derived(b"stored"), server_key: derived(b"server") }
@@ -315,12 +315,12 @@ mod tests {
     #[test]
     fn who_does_not_exist_always_gets_the_same_salt_and_never_in() {
         let (secret, other) = ([5; 32], [6; 32]);
-        assert_eq!(nobody(&secret, "eve"), nobody(&secret, "eve"));
-        assert_ne!(nobody(&secret, "eve").salt, nobody(&secret, "bob").salt);
-        assert_ne!(nobody(&secret, "eve").salt, nobody(&other, "eve").salt);
-        assert_eq!(nobody(&secret, "eve").salt.len(), verifier("pencil").salt.len());
+        assert_eq!(mock_verifier(&secret, "eve"), mock_verifier(&secret, "eve"));
+        assert_ne!(mock_verifier(&secret, "eve").salt, mock_verifier(&secret, "bob").salt);
+        assert_ne!(mock_verifier(&secret, "eve").salt, mock_verifier(&other, "eve").salt);
+        assert_eq!(mock_verifier(&secret, "eve").salt.len(), verifier("pencil").salt.len());
         let (challenge, answer) =
-            begin(Mechanism::Plain, None, b"n,,n=,r=x", nobody(&secret, "eve"), [1; NONCE_BYTES])
+            begin(Mechanism::Plain, None, b"n,,n=,r=x", mock_verifier(&secret, "eve"), [1; NONCE_BYTES])
                 .expect("goes on");
         let last = client_last("pencil", "n,,", b"", "n=,r=x", &answer);
         assert_eq!(challenge.finish(last.as_bytes()), Ok(None));
@@ -358,7 +358,7 @@ mod tests {
             let nonce = [2; NONCE_BYTES];
             let _ = begin(Mechanism::Plain, None, &first, verifier("a"), nonce);
             let message = format!("n,,{bare}");
-            if let Ok((challenge, _)) = begin(Mechanism::Plain, None, message.as_bytes(), nobody(&[0; 32], "a"), nonce) {
+            if let Ok((challenge, _)) = begin(Mechanism::Plain, None, message.as_bytes(), mock_verifier(&[0; 32], "a"), nonce) {
                 let outcome = challenge.finish(&last);
                 prop_assert!(!matches!(outcome, Ok(Some(_))));
             }

@@ -27,7 +27,7 @@ type Who = (IpAddr, String);
 
 /// The recent login failures by address and user. Callers pass the current time, measured from any fixed origin.
 #[derive(Debug, Default)]
-pub(super) struct Tries(BTreeMap<Who, Failures>);
+pub(super) struct LoginThrottle(BTreeMap<Who, Failures>);
 
 #[derive(Debug, Clone, Copy)]
 struct Failures {
@@ -37,7 +37,7 @@ struct Failures {
     free_at: Duration,
 }
 
-impl Tries {
+impl LoginThrottle {
     /// Returns how long to delay the response if this attempt fails. Returns `None` if too many attempts are queued, in which case
     /// the password must not be checked.
     pub(super) fn wait(&mut self, address: IpAddr, user: &str, now: Duration) -> Option<Duration> {
@@ -111,7 +111,7 @@ mod tests {
 
     #[test]
     fn guessing_gets_slow_and_others_do_not_feel_it() {
-        let (mut tries, here, start) = (Tries::default(), ip("10.0.0.1"), Duration::ZERO);
+        let (mut tries, here, start) = (LoginThrottle::default(), ip("10.0.0.1"), Duration::ZERO);
         for _ in 0..FREE {
             assert_eq!(tries.wait(here, "ann", start), Some(Duration::ZERO));
             tries.failed(here, "ann", start);
@@ -130,7 +130,7 @@ mod tests {
 
     #[test]
     fn an_hour_allows_few_guesses_and_nobody_waits_for_ever() {
-        let (mut tries, here, start) = (Tries::default(), ip("2001:db8::1"), Duration::ZERO);
+        let (mut tries, here, start) = (LoginThrottle::default(), ip("2001:db8::1"), Duration::ZERO);
         let (mut now, mut guesses) = (start, 0);
         while now < start + Duration::from_secs(3600) {
             let wait =
@@ -149,12 +149,12 @@ mod tests {
 
     #[test]
     fn memory_is_bounded() {
-        let mut tries = Tries::default();
+        let mut tries = LoginThrottle::default();
         for n in 0..2 * MOST as u64 {
             tries.failed(ip("10.0.0.1"), &n.to_string(), Duration::from_millis(n));
         }
         assert!(tries.0.len() <= MOST);
-        tries = Tries::default();
+        tries = LoginThrottle::default();
         for n in 0..2 * MOST {
             tries.failed(ip("10.0.0.1"), &n.to_string(), Duration::ZERO);
         }

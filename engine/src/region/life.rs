@@ -16,11 +16,11 @@ use tokio::io::AsyncWriteExt;
 use tokio::time::sleep;
 
 use super::append::Append;
-use super::shown::RegionShown;
+use super::shown::RegionStatus;
 use super::{Next, Stop};
 use crate::config::EngineConfig;
 use crate::front::Probe;
-use crate::replica::{Link, Source, now_micros};
+use crate::replica::{Link, ReplicationSource, now_micros};
 
 /// The delay before a retry.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -33,7 +33,7 @@ const FLOOR: Duration = Duration::from_millis(250);
 /// How long the other region may be unreachable before its archive is checked for newer log.
 const SILENT: Duration = Duration::from_secs(5);
 
-struct Life<'a> {
+struct RegionFollower<'a> {
     config: &'a EngineConfig,
     meta: &'a MetaClient,
     volume: &'a Arc<Volume>,
@@ -44,8 +44,8 @@ struct Life<'a> {
     other: MetaClient,
     /// The HTTP address of the other region's writer.
     writer: Arc<Mutex<String>>,
-    source: Arc<Source>,
-    shown: RegionShown,
+    source: Arc<ReplicationSource>,
+    shown: RegionStatus,
 }
 
 /// Replicates the log for as long as the volume follows another region, then returns what to do with the volume.
@@ -64,11 +64,11 @@ pub(super) async fn run(
     // The last catalog change is unknown, so report it as the current end of the log.
     let end = volume.vdl();
     volume.relay(Durable { vdl: end, catalog: end, at: now_micros() });
-    let (writer, shown) = (Arc::default(), RegionShown::new(&upstream));
-    let source = Source::passing_on(feed, &writer, &config.meta);
+    let (writer, shown) = (Arc::default(), RegionStatus::new(&upstream));
+    let source = ReplicationSource::relaying(feed, &writer, &config.meta);
     let other = MetaClient::new(upstream.meta.clone());
     let _shown = probe.show_region(&shown);
-    let life = Life { config, meta, volume, id, epoch, upstream, other, writer, source, shown };
+    let life = RegionFollower { config, meta, volume, id, epoch, upstream, other, writer, source, shown };
     let stop = tokio::select! {
         biased;
         stop = life.watch() => stop,
@@ -86,7 +86,7 @@ pub(super) async fn run(
     }
 }
 
-impl Life<'_> {
+impl RegionFollower<'_> {
     /// Returns when the volume is to be promoted or its upstream has changed.
     async fn watch(&self) -> Stop {
         loop {
@@ -135,7 +135,7 @@ impl Life<'_> {
     async fn tend(&self) -> std::convert::Infallible {
         let mut before = self.volume.vdl();
         loop {
-            self.volume.set_read_floor(self.source.needs().read_floor(before));
+            self.volume.set_read_floor(self.source.follower_horizons().read_floor(before));
             before = self.volume.vdl();
             self.shown.reached(before);
             sleep(FLOOR).await;
@@ -157,7 +157,7 @@ impl Life<'_> {
         let end = self.volume.vdl();
         self.relay(Durable { vdl: end, catalog: end, at: now_micros() });
         // From here on, this engine's own replica and other replicas can read the volume.
-        let _passes_on = probe.pass_on(&self.source);
+        let _passes_on = probe.relay_from(&self.source);
         if self.upstream.begins.is_none() {
             self.agree(end).await?;
         }
@@ -165,7 +165,7 @@ impl Life<'_> {
         loop {
             let why = match self.connect().await {
                 Ok((link, write, welcome)) if welcome.goes_on => {
-                    self.source.make_void(welcome.void);
+                    self.source.invalidate_snapshots_below(welcome.void);
                     self.shown.state("follows");
                     self.shown.problem(None);
                     let why = self.stream(link, write, append).await?;
@@ -173,7 +173,7 @@ impl Life<'_> {
                     why
                 }
                 Ok((_, _, welcome)) => {
-                    self.source.make_void(welcome.void);
+                    self.source.invalidate_snapshots_below(welcome.void);
                     self.shown.state("catches up from the archive");
                     self.archived(append).await?.err()
                 }
@@ -298,7 +298,7 @@ impl Life<'_> {
             volume: self.upstream.volume,
             instance: self.config.instance.clone(),
             has: Some(self.volume.last()),
-            floor: self.source.needs().horizon(self.volume.vdl()),
+            floor: self.source.follower_horizons().horizon(self.volume.vdl()),
             region: true,
             unpacks: true,
         };
@@ -309,7 +309,7 @@ impl Life<'_> {
     }
 
     fn relay(&self, said: Durable) {
-        self.shown.said(said);
+        self.shown.record_upstream_vdl(said);
         self.volume.relay(said);
     }
 
@@ -334,7 +334,7 @@ impl Life<'_> {
                             return Ok(Some(error.to_string()));
                         }
                     }
-                    ToReplica::Void(mark) => self.source.make_void(mark),
+                    ToReplica::Void(mark) => self.source.invalidate_snapshots_below(mark),
                     ToReplica::Durable(said) if said.vdl >= order.last() => {
                         self.relay(said);
                         loop {
@@ -370,7 +370,7 @@ impl Life<'_> {
         let (mut told, mut at) = (Progress::default(), Instant::now());
         loop {
             let vdl = self.volume.vdl();
-            let floor = self.source.needs().horizon(vdl);
+            let floor = self.source.follower_horizons().horizon(vdl);
             // This region never reads pages from the other region's storage.
             let (reads, at_there) = (Lsn::MAX, self.shown.reached(vdl));
             let progress = Progress { applied: vdl, visible: vdl, floor, reads, at: at_there };
@@ -390,7 +390,7 @@ impl Life<'_> {
     async fn archived(&self, append: &mut Append) -> Result<Result<(), String>, Stop> {
         let (archive, of) = (self.upstream.archive.clone(), (self.upstream.cluster, self.upstream.volume));
         loop {
-            let log = match past::log_behind(archive.clone(), of, self.volume.last()).await {
+            let log = match past::log_after(archive.clone(), of, self.volume.last()).await {
                 Ok(log) => log,
                 Err(error @ VolumeHistoryError::LogGone { .. }) => {
                     let name = &self.config.volume;

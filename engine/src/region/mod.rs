@@ -24,7 +24,7 @@ use sextant_volume::{LogStore, Opened, Volume, VolumeError};
 use crate::config::EngineConfig;
 use crate::front::Probe;
 
-pub(crate) use shown::RegionShown;
+pub(crate) use shown::RegionStatus;
 
 /// The next action for an opened volume.
 pub(crate) enum Next {

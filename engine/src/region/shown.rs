@@ -14,7 +14,7 @@ use crate::replica::now_micros;
 
 /// The replication status as shown in `/health`.
 #[derive(Debug, Clone, Serialize)]
-pub(crate) struct Standing {
+pub(crate) struct RegionReport {
     /// The name of the upstream volume, and its cluster.
     pub(crate) follows: String,
     pub(crate) cluster: String,
@@ -35,7 +35,7 @@ pub(crate) struct Standing {
 
 #[derive(Debug)]
 struct Inner {
-    standing: Standing,
+    standing: RegionReport,
     /// The durable points reported by the other region's writer that are not yet durable here.
     said: VecDeque<Durable>,
     /// The timestamp of the latest reported point that is durable here.
@@ -46,11 +46,11 @@ struct Inner {
 
 /// The replication status, shared between the replication task and `/health`.
 #[derive(Debug, Clone)]
-pub(crate) struct RegionShown(Arc<Mutex<Inner>>);
+pub(crate) struct RegionStatus(Arc<Mutex<Inner>>);
 
-impl RegionShown {
-    pub(super) fn new(upstream: &Upstream) -> RegionShown {
-        let standing = Standing {
+impl RegionStatus {
+    pub(super) fn new(upstream: &Upstream) -> RegionStatus {
+        let standing = RegionReport {
             follows: upstream.name.clone(),
             cluster: upstream.cluster.to_string(),
             state: "begins",
@@ -60,7 +60,7 @@ impl RegionShown {
             lag_bytes: 0,
             problem: None,
         };
-        RegionShown(Arc::new(Mutex::new(Inner {
+        RegionStatus(Arc::new(Mutex::new(Inner {
             standing,
             said: VecDeque::new(),
             reached: 0,
@@ -89,7 +89,7 @@ impl RegionShown {
     }
 
     /// Records a durable point reported by the other region's writer.
-    pub(super) fn said(&self, said: Durable) {
+    pub(super) fn record_upstream_vdl(&self, said: Durable) {
         let mut inner = self.0.lock();
         inner.end = inner.end.max(said.vdl);
         inner.said.pop_back_if(|last| last.vdl == said.vdl);
@@ -112,7 +112,7 @@ impl RegionShown {
     }
 
     /// Returns the current status.
-    pub(crate) fn now(&self) -> Standing {
+    pub(crate) fn now(&self) -> RegionReport {
         self.0.lock().standing.clone()
     }
 }

@@ -28,12 +28,12 @@ use super::writer::Writer;
 use crate::config::EngineConfig;
 use crate::front::Probe;
 use crate::metrics::REPLICA_LAG;
-use crate::pasts::Pasts;
+use crate::pasts::TimeTravel;
 use crate::port::Port;
 use crate::rest;
 use crate::server::Server;
 use crate::session::End;
-use crate::warmth::{self, Identity, Warmth};
+use crate::warmth::{self, Identity, Prewarmer};
 
 /// The delay before looking for the writer again.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -71,7 +71,7 @@ impl Replica {
         let (ended, stopped) = oneshot::channel();
         let (holds_port, is_open) = mpsc::channel(1);
         let rests = Arc::<Notify>::default();
-        let life = Life {
+        let life = ReplicaTask {
             config: config.clone(),
             meta: meta.clone(),
             probe: probe.clone(),
@@ -98,7 +98,7 @@ impl Replica {
     }
 
     /// Waits until the replica is idle and should pause.
-    pub(crate) async fn is_to_rest(&self) {
+    pub(crate) async fn wait_until_idle(&self) {
         self.rests.notified().await;
     }
 
@@ -112,7 +112,7 @@ impl Replica {
     }
 }
 
-struct Life {
+struct ReplicaTask {
     config: EngineConfig,
     meta: MetaClient,
     probe: Probe,
@@ -135,7 +135,7 @@ struct Following {
     write: WriteHalf,
 }
 
-impl Life {
+impl ReplicaTask {
     /// Follows the writer, restarting after each failure. The state is stored in `replay`, so that it survives cancellation of
     /// this future.
     async fn run(self, replay: &mut Option<Replay>) {
@@ -254,7 +254,7 @@ impl Life {
                 }
                 Ok(ToReplica::Writer(state)) => {
                     self.writer_quiet_s.store(state.quiet_s, Relaxed);
-                    if self.config.tier <= rest::FOLLOWS_WRITER {
+                    if self.config.tier <= rest::HOT_STANDBY_TIER_MAX {
                         self.probe.capacity().follow(state);
                     }
                     continue;
@@ -265,8 +265,9 @@ impl Life {
             let is_point = matches!(message, ToReplica::Durable(_));
             replay.take(message).map_err(|error| error.to_string())?;
             if is_point {
-                durable
-                    .send_if_modified(|vdl| std::mem::replace(vdl, replay.heard().vdl) != replay.heard().vdl);
+                durable.send_if_modified(|vdl| {
+                    std::mem::replace(vdl, replay.last_durable().vdl) != replay.last_durable().vdl
+                });
             }
             if let Some(why) = serving.failed() {
                 return Err(why);
@@ -292,7 +293,7 @@ impl Life {
                 }
                 Ok((following, welcome, _)) if welcome.goes_on => {
                     serving.make_void(welcome.void);
-                    replay.go_on(welcome);
+                    replay.resume(welcome);
                     tracing::info!("the writer is found again; the cache is kept");
                     return Ok(following);
                 }
@@ -327,7 +328,7 @@ impl Drop for Serving {
 impl Serving {
     /// Spawns the task, which starts serving once the log is durable up to `heard.1`.
     fn start(
-        life: &Life,
+        life: &ReplicaTask,
         identity: Identity,
         store: &Arc<ReplicaStore>,
         pool: &Arc<BufferPool>,
@@ -382,7 +383,7 @@ impl Serving {
             self.watch_hints(database);
             database.txns.horizon()
         });
-        Progress { applied, visible, floor, reads: applied, at: replay.heard().at }
+        Progress { applied, visible, floor, reads: applied, at: replay.last_durable().at }
     }
 }
 
@@ -427,9 +428,9 @@ impl Work {
         };
         let _ = self.database.set(Arc::clone(&database));
         database.set_replication(Arc::new(Writer::new(Arc::clone(&self.follows), Arc::clone(&self.store))));
-        let server = Server::behind(self.probe.door(), Arc::clone(&database), self.config.limits())
+        let server = Server::behind(self.probe.authenticator(), Arc::clone(&database), self.config.limits())
             .map_err(|error| error.to_string())?;
-        server.look_back(Pasts::new(&self.config, self.identity));
+        server.enable_time_travel(TimeTravel::new(&self.config, self.identity));
         let store: Arc<dyn LogStore> = Arc::clone(&self.store) as Arc<dyn LogStore>;
         let followed = Arc::clone(&self.store);
         let lag_ms = move || (now_micros() - followed.said_at()).max(0) / 1000;
@@ -438,12 +439,12 @@ impl Work {
         self.probe.replica(&server, self.config.tier, store, Arc::new(lag));
         tracing::info!(listen = %self.config.listen, volume = self.config.volume, "serving reads as a replica");
         let capacity = self.probe.capacity();
-        let warmth = Warmth::new(&self.config, self.identity, &self.pool, capacity);
+        let warmth = Prewarmer::new(&self.config, self.identity, &self.pool, capacity);
         tokio::select! {
             () = Arc::clone(&server).accept_from(&mut port) => {}
-            () = capacity.tend(&self.pool, &server, None) => {}
+            () = capacity.run_autoscaler(&self.pool, &server, None) => {}
             () = self.rest(&server) => {}
-            () = warmth::tend(warmth.as_ref()) => {}
+            () = warmth::run_prewarmer(warmth.as_ref()) => {}
             () = server.measure() => {}
             () = self.follow_catalog(&database) => {}
             () = show_lag(measured) => {}
@@ -463,8 +464,8 @@ impl Work {
     async fn rest(&self, server: &Server) {
         let after = self.config.pause_after_s.unwrap_or(u64::MAX);
         let is_needed =
-            || self.config.tier <= rest::FOLLOWS_WRITER && self.writer_quiet_s.load(Relaxed) < after;
-        rest::is_due(&self.config, server, is_needed).await;
+            || self.config.tier <= rest::HOT_STANDBY_TIER_MAX && self.writer_quiet_s.load(Relaxed) < after;
+        rest::wait_until_idle(&self.config, server, is_needed).await;
         self.rests.notify_one();
         std::future::pending().await
     }

@@ -10,14 +10,14 @@ const EVERY: Duration = Duration::from_secs(5);
 
 /// A history of the VDL over time, used to expire old replica snapshots.
 #[derive(Debug)]
-pub(super) struct Hold {
+pub(super) struct SnapshotRetention {
     patience: Duration,
     notes: VecDeque<(Instant, Lsn)>,
 }
 
-impl Hold {
-    pub(super) fn new(patience: Duration) -> Hold {
-        Hold { patience, notes: VecDeque::new() }
+impl SnapshotRetention {
+    pub(super) fn new(patience: Duration) -> SnapshotRetention {
+        SnapshotRetention { patience, notes: VecDeque::new() }
     }
 
     /// Records the current VDL. Snapshots below the returned LSN have exceeded the retention time.
@@ -40,7 +40,7 @@ mod tests {
     #[test]
     fn what_is_older_than_the_patience_is_given_up() {
         let start = Instant::now();
-        let mut hold = Hold::new(Duration::from_secs(300));
+        let mut hold = SnapshotRetention::new(Duration::from_secs(300));
         let marks: Vec<_> = (0..400u64)
             .filter_map(|s| Some((s, hold.observe(start + Duration::from_secs(s), Lsn(1000 + s))?)))
             .collect();

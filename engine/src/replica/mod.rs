@@ -19,7 +19,7 @@ mod writer;
 pub(crate) use follow::Replica;
 pub(crate) use link::Link;
 pub(crate) use replay::Replay;
-pub(crate) use serve::{Source, route};
+pub(crate) use serve::{ReplicationSource, route};
 pub(crate) use writer::route as newest_route;
 
 /// The protocol name in the HTTP `Upgrade` header.

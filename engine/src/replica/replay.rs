@@ -18,7 +18,7 @@ pub(crate) struct Replay {
     pool: Arc<BufferPool>,
     store: Arc<ReplicaStore>,
     welcome: Welcome,
-    heard: Durable,
+    last_durable: Durable,
 }
 
 impl Replay {
@@ -29,7 +29,7 @@ impl Replay {
         store: Arc<ReplicaStore>,
     ) -> Replay {
         let heard = Durable { vdl: Lsn::ZERO, catalog: Lsn::ZERO, at: 0 };
-        Replay { volume, order: Order::new(welcome.begins), pool, store, welcome, heard }
+        Replay { volume, order: Order::new(welcome.begins), pool, store, welcome, last_durable: heard }
     }
 
     /// Returns the LSN up to which all log has been received.
@@ -38,8 +38,8 @@ impl Replay {
     }
 
     /// Returns the writer's last reported durable point.
-    pub(super) fn heard(&self) -> Durable {
-        self.heard
+    pub(super) fn last_durable(&self) -> Durable {
+        self.last_durable
     }
 
     /// Rejects a writer with an older epoch, which has been replaced but does not know it yet.
@@ -51,7 +51,7 @@ impl Replay {
     }
 
     /// Resumes replay on a new connection, possibly to a new writer.
-    pub(super) fn go_on(&mut self, welcome: Welcome) {
+    pub(super) fn resume(&mut self, welcome: Welcome) {
         if welcome.epoch != self.welcome.epoch {
             self.order.cut(welcome.begins);
         }
@@ -69,7 +69,7 @@ impl Replay {
             ToReplica::Members(members) => self.store.source().follow(self.welcome.epoch, members.groups),
             ToReplica::Durable(durable) => {
                 self.pool.replay(&self.store, &mut self.order, durable.vdl)?;
-                self.heard = durable;
+                self.last_durable = durable;
                 self.store.caught_up(durable);
             }
             // `Welcome` is only the first message, and the caller handles the others.

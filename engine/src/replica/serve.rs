@@ -30,8 +30,8 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::hold::Hold;
-use super::writer::ask_newest;
+use super::hold::SnapshotRetention;
+use super::writer::fetch_commit_lsn;
 use super::{PROTOCOL, now_micros};
 use crate::front::Probe;
 use crate::session::codes;
@@ -45,7 +45,7 @@ const HOLD: Duration = Duration::from_secs(300);
 
 /// The writer's view of one replica.
 #[derive(Debug, Clone, Serialize)]
-pub(crate) struct Known {
+pub(crate) struct ReplicaStatus {
     /// The replica's instance name.
     pub(crate) instance: String,
     /// The replica's address.
@@ -70,12 +70,12 @@ pub(crate) struct Known {
 }
 
 /// The writer's replication state: the log feed and the connected replicas.
-pub(crate) struct Source {
+pub(crate) struct ReplicationSource {
     feed: Arc<Feed>,
     followers: Arc<Followers>,
     newest: Newest,
     meta: MetaClient,
-    replicas: Mutex<BTreeMap<u64, Known>>,
+    replicas: Mutex<BTreeMap<u64, ReplicaStatus>>,
     /// The LSN below which snapshots are invalid, because the upstream region's writer is about to reclaim their row versions.
     void: AtomicU64,
     /// This engine's size and idle time, as reported to replicas.
@@ -90,44 +90,49 @@ enum Newest {
     At(Arc<Mutex<String>>),
 }
 
-impl Source {
+impl ReplicationSource {
     /// Creates the writer's log source. Returns `None` if the store does not support replication.
     pub(crate) fn new(
         store: &dyn LogStore,
         txns: &Arc<TransactionSystem>,
         meta: &[SocketAddr],
-    ) -> Option<Arc<Source>> {
+    ) -> Option<Arc<ReplicationSource>> {
         let feed = store.feed()?;
         let (followers, newest) = (Arc::clone(txns.followers()), Newest::Here(Arc::clone(txns)));
-        Some(Source::with(feed, followers, newest, meta))
+        Some(ReplicationSource::with(feed, followers, newest, meta))
     }
 
     /// Creates the log source of an engine that relays another region's log. `writer` is the HTTP address of that region's writer.
-    pub(crate) fn passing_on(
+    pub(crate) fn relaying(
         feed: Arc<Feed>,
         writer: &Arc<Mutex<String>>,
         meta: &[SocketAddr],
-    ) -> Arc<Source> {
-        Source::with(feed, Arc::default(), Newest::At(Arc::clone(writer)), meta)
+    ) -> Arc<ReplicationSource> {
+        ReplicationSource::with(feed, Arc::default(), Newest::At(Arc::clone(writer)), meta)
     }
 
-    fn with(feed: Arc<Feed>, followers: Arc<Followers>, newest: Newest, meta: &[SocketAddr]) -> Arc<Source> {
+    fn with(
+        feed: Arc<Feed>,
+        followers: Arc<Followers>,
+        newest: Newest,
+        meta: &[SocketAddr],
+    ) -> Arc<ReplicationSource> {
         let (meta, replicas, void) = (MetaClient::new(meta.to_vec()), Mutex::default(), AtomicU64::new(0));
-        Arc::new(Source { feed, followers, newest, meta, replicas, void, state: Mutex::default() })
+        Arc::new(ReplicationSource { feed, followers, newest, meta, replicas, void, state: Mutex::default() })
     }
 
     /// Sets the size and idle time that are reported to replicas.
-    pub(crate) fn say(&self, state: WriterState) {
+    pub(crate) fn set_writer_state(&self, state: WriterState) {
         *self.state.lock() = state;
     }
 
     /// Returns the tracker of the replicas' oldest snapshots and read points.
-    pub(crate) fn needs(&self) -> &Followers {
+    pub(crate) fn follower_horizons(&self) -> &Followers {
         &self.followers
     }
 
     /// Invalidates replica snapshots below `mark`. Must be called before later log is relayed.
-    pub(crate) fn make_void(&self, mark: Lsn) {
+    pub(crate) fn invalidate_snapshots_below(&self, mark: Lsn) {
         self.void.fetch_max(mark.0, SeqCst);
     }
 
@@ -136,18 +141,18 @@ impl Source {
     }
 
     /// Returns the connected replicas.
-    pub(crate) fn replicas(&self) -> Vec<Known> {
+    pub(crate) fn replicas(&self) -> Vec<ReplicaStatus> {
         self.replicas.lock().values().cloned().collect()
     }
 }
 
-impl std::fmt::Debug for Source {
+impl std::fmt::Debug for ReplicationSource {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Source").field("replicas", &self.replicas).finish_non_exhaustive()
     }
 }
 
-impl Source {
+impl ReplicationSource {
     /// Enables `feature` for the cluster before this engine writes data that needs it. Fails unless every process supports it.
     async fn adopt(&self, feature: Feature, what: &str) -> SqlResult<()> {
         self.meta.adopt(feature).await.map_err(|error| {
@@ -158,9 +163,9 @@ impl Source {
     }
 }
 
-impl Replication for Source {
+impl Replication for ReplicationSource {
     fn followers(&self) -> Vec<FollowerState> {
-        let state = |known: Known| FollowerState {
+        let state = |known: ReplicaStatus| FollowerState {
             instance: known.instance,
             peer: known.peer,
             applied: known.applied,
@@ -189,7 +194,7 @@ impl Replication for Source {
                 }
                 Newest::At(writer) => {
                     let address = writer.lock().clone();
-                    let asked = ask_newest(&address).await;
+                    let asked = fetch_commit_lsn(&address).await;
                     asked.map_err(|why| {
                         let message =
                             format!("could not get the latest commit position from the other region: {why}");
@@ -248,7 +253,7 @@ async fn upgrade(
 async fn feed_one(
     stream: impl AsyncRead + AsyncWrite + Send + 'static,
     peer: SocketAddr,
-    source: Arc<Source>,
+    source: Arc<ReplicationSource>,
 ) {
     let (mut read, write) = tokio::io::split(stream);
     let mut buffer = BytesMut::new();
@@ -267,7 +272,7 @@ async fn feed_one(
 
 /// The writer's connection to one replica.
 struct Connection<'a> {
-    source: &'a Source,
+    source: &'a ReplicationSource,
     joined: Joined,
     number: u64,
     /// Whether the replica accepts packed messages; see [`Follow::unpacks`].
@@ -282,7 +287,7 @@ impl Drop for Connection<'_> {
 
 impl<'a> Connection<'a> {
     fn begin(
-        source: &'a Source,
+        source: &'a ReplicationSource,
         follow: &Follow,
         welcome: Welcome,
         peer: SocketAddr,
@@ -296,7 +301,7 @@ impl<'a> Connection<'a> {
         if follow.region && !welcome.goes_on {
             source.feed.archive_soon();
         }
-        let known = Known {
+        let known = ReplicaStatus {
             instance: follow.instance.clone(),
             peer,
             lag_bytes: 0,
@@ -324,7 +329,7 @@ impl<'a> Connection<'a> {
     ) -> String {
         let (void, voids) = watch::channel(Lsn::ZERO);
         let hear = async {
-            let mut hold = Hold::new(HOLD);
+            let mut hold = SnapshotRetention::new(HOLD);
             loop {
                 let progress = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
                     Ok(Ok(ToWriter::Progress(progress))) => progress,
@@ -394,7 +399,7 @@ impl<'a> Connection<'a> {
     }
 }
 
-impl Source {
+impl ReplicationSource {
     fn note(&self, number: u64, progress: &Progress) {
         let vdl = self.feed.vdl();
         if let Some(known) = self.replicas.lock().get_mut(&number) {

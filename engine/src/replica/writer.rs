@@ -58,7 +58,7 @@ impl Writer {
         let mut why = String::new();
         for _ in 0..TRIES {
             let (asked, address) = (Instant::now(), self.address.lock().clone());
-            match ask_newest(&address).await {
+            match fetch_commit_lsn(&address).await {
                 Ok(lsn) => {
                     *answer = Some((asked, lsn));
                     return Ok(lsn);
@@ -74,7 +74,7 @@ impl Writer {
 }
 
 /// Asks the engine at the HTTP `address` for the LSN that covers all acknowledged commits.
-pub(super) async fn ask_newest(address: &str) -> Result<Lsn, String> {
+pub(super) async fn fetch_commit_lsn(address: &str) -> Result<Lsn, String> {
     let said = http_get::json(address, "/newest", PATIENCE).await?;
     said["newest"].as_u64().map(Lsn).ok_or_else(|| {
         said["error"].as_str().unwrap_or("its version does not support this request").to_owned()

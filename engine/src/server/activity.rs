@@ -64,7 +64,7 @@ impl State {
 
 /// A snapshot of one session, like a row of pg_stat_activity.
 #[derive(Debug, Clone, Serialize)]
-pub struct Shown {
+pub struct SessionActivity {
     /// The process ID sent in BackendKeyData.
     pub pid: i32,
     /// The user name.
@@ -145,11 +145,11 @@ impl Activity {
     }
 
     /// Returns a snapshot of the session, with ages measured at `at`.
-    pub(super) fn show(&self, pid: i32, client: &Client, at: Instant) -> Shown {
+    pub(super) fn show(&self, pid: i32, client: &Client, at: Instant) -> SessionActivity {
         let now = self.now.lock();
         let age = |since: Instant| at.saturating_duration_since(since).as_secs_f64();
         let statement = (now.state == State::Active).then_some(now.since);
-        Shown {
+        SessionActivity {
             pid,
             user: client.user.clone(),
             database: client.database.clone(),

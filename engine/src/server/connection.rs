@@ -7,18 +7,18 @@ use std::sync::Arc;
 use sextant_node::proxy::Proxied;
 use sextant_node::statement;
 use sextant_pages::waits;
-use sextant_sql::{Entered, Login};
+use sextant_sql::{DatabaseConnection, Login};
 use sextant_tables::turn;
 use sextant_values::{SqlError, sqlstate};
 use tokio::net::TcpStream;
 
 use super::activity::Client;
 use super::registry::{Registry, Ticket};
-use super::seldom::Seldom;
+use super::seldom::PollOnWake;
 use super::startup::{self, Opening, Parameters};
 use super::{Server, metrics};
-use crate::audit::OfSession;
-use crate::door::{Admitted, Claim, passing};
+use crate::audit::SessionAudit;
+use crate::door::{Authenticated, LoginRequest, passing};
 use crate::session::{End, Failure, Flow, Session, codes, report};
 use crate::wire::{Frame, Wire, WireError, backend};
 
@@ -43,11 +43,11 @@ pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<S
         tracing::debug!(%peer, "cannot switch Nagle's algorithm off: {error}");
     }
     let here = stream.local_addr().ok();
-    let Some(from) = whom(&mut stream, peer, &server).await else {
+    let Some(from) = client_address(&mut stream, peer, &server).await else {
         metrics::STARTUPS.with_label_values(&["garbage"]).inc();
         return;
     };
-    let came = Arrival { from, here, through_proxy: server.door.believes(peer.ip()) };
+    let came = Arrival { from, here, through_proxy: server.door.is_trusted_proxy(peer.ip()) };
     let peer = from.client;
     let mut wire = Wire::new(stream, LOGIN_BYTES_MAX);
     let opening = startup::read(&mut wire, peer, &server.registry, &server.door);
@@ -73,9 +73,9 @@ pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<S
 
 /// Returns the client's address: the peer's own, or the one that a trusted proxy reports. Returns `None` if the PROXY header is
 /// invalid or late.
-async fn whom(stream: &mut TcpStream, peer: SocketAddr, server: &Server) -> Option<Proxied> {
+async fn client_address(stream: &mut TcpStream, peer: SocketAddr, server: &Server) -> Option<Proxied> {
     let itself = Proxied { client: peer, encrypted: false };
-    if !server.door.believes(peer.ip()) {
+    if !server.door.is_trusted_proxy(peer.ip()) {
         return Some(itself);
     }
     match tokio::time::timeout(server.limits.startup, Proxied::read(stream)).await {
@@ -111,10 +111,12 @@ async fn log_in(
     Proxied { client: peer, encrypted }: Proxied,
     server: &Server,
     parameters: &Parameters,
-) -> Option<(Wire, Admitted)> {
-    let claim = Claim { user: &parameters.user, database: &parameters.database, peer, encrypted };
-    let admitted =
-        tokio::time::timeout(server.limits.login, server.door.admit(&mut wire, claim, &server.database));
+) -> Option<(Wire, Authenticated)> {
+    let claim = LoginRequest { user: &parameters.user, database: &parameters.database, peer, encrypted };
+    let admitted = tokio::time::timeout(
+        server.limits.login,
+        server.door.authenticate(&mut wire, claim, &server.database),
+    );
     let late = |_| {
         tracing::warn!(%peer, user = ?claim.user, "login failed: it took too long");
         let message = "canceling authentication due to timeout";
@@ -138,7 +140,7 @@ async fn log_in(
 async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Parameters) {
     let Arrival { from, here, through_proxy } = came;
     let Some((mut wire, admitted)) = log_in(wire, from, server, &parameters).await else { return };
-    let Admitted { login, client_key } = admitted;
+    let Authenticated { login, client_key } = admitted;
     let peer = from.client;
     let named = |(name, value): &(String, String)| (name == "application_name").then(|| value.clone());
     let client = Client {
@@ -167,28 +169,28 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         }
     };
     metrics::STARTUPS.with_label_values(&["session"]).inc();
-    session.note_to(Arc::new(OfSession {
+    session.note_to(Arc::new(SessionAudit {
         trail: Arc::clone(server.door.trail()),
         user: login.name.clone(),
         database: parameters.database.clone(),
         address: peer.ip().to_canonical(),
     }));
     startup::welcome(&mut wire.out, &parameters, &ticket);
-    let router = parameters.settings.iter().rev().find(|(name, _)| name == passing::ASKS);
+    let router = parameters.settings.iter().rev().find(|(name, _)| name == passing::ROUTER_KEY_PARAMETER);
     if let Some(((_, router), client_key)) = router.zip(client_key)
         && through_proxy
         && let Some(sealed) = passing::sealed(&client_key, router)
     {
-        backend::parameter_status(&mut wire.out, passing::TELLS, &sealed);
+        backend::parameter_status(&mut wire.out, passing::LOGIN_KEY_PARAMETER, &sealed);
     }
-    if let Err(failure) = session.begin_in_time().await {
+    if let Err(failure) = session.apply_initial_as_of().await {
         end(wire, peer, failure).await;
         return;
     }
     session.greet(&mut wire.out);
     session.tune(&mut wire);
     let conversation = waits::counted(converse(&mut session, &database, &mut wire, &ticket));
-    let result = statement::named(conversation).await;
+    let result = statement::with_statement_ids(conversation).await;
     session.close();
     session.drop_temporary().await;
     drop(database);
@@ -205,7 +207,7 @@ async fn enter(
     parameters: &Parameters,
     login: &Login,
     ticket: &Ticket,
-) -> Result<Entered, SqlError> {
+) -> Result<DatabaseConnection, SqlError> {
     tokio::select! {
         entered = server.database.connect(&parameters.database, login.superuser) => entered,
         end = ticket.interrupt.wait_ended(false) => Err(end.error()),
@@ -214,7 +216,7 @@ async fn enter(
 
 fn open(
     server: &Arc<Server>,
-    database: &Entered,
+    database: &DatabaseConnection,
     parameters: &Parameters,
     login: &Login,
     ticket: &Ticket,
@@ -230,7 +232,7 @@ fn open(
     session.show_in(Arc::clone(&ticket.activity));
     session.join(Arc::<Registry>::clone(&ticket.registry));
     if let Some(pasts) = server.pasts.get() {
-        session.may_look_back(Arc::clone(pasts));
+        session.enable_time_travel(Arc::clone(pasts));
     }
     if let Some(limit) = server.limits.log_min_duration {
         session.start_with("log_min_duration_statement", &format!("{}ms", limit.as_millis()))?;
@@ -249,15 +251,15 @@ fn open(
 /// Runs the message loop until the client terminates.
 async fn converse(
     session: &mut Session,
-    database: &Entered,
+    database: &DatabaseConnection,
     wire: &mut Wire,
     ticket: &Ticket,
 ) -> Result<(), Failure> {
     wire.flush().await?;
-    let mut heard = Heard {
-        ends: [false, true].map(|is_amid| Seldom::new(ticket.interrupt.wait_ended(is_amid))),
-        dropped: Seldom::new(database.dropped()),
-        news: Seldom::new(session.news()),
+    let mut heard = IdleEvents {
+        ends: [false, true].map(|is_amid| PollOnWake::new(ticket.interrupt.wait_ended(is_amid))),
+        dropped: PollOnWake::new(database.dropped()),
+        news: PollOnWake::new(session.news()),
     };
     loop {
         let frame = match wire.buffered()? {
@@ -280,18 +282,18 @@ async fn converse(
 }
 
 /// The events that a session waits for while its client is idle.
-struct Heard<'a> {
+struct IdleEvents<'a> {
     /// The termination signals outside and inside a transaction, in that order.
-    ends: [Seldom<'a, End>; 2],
-    dropped: Seldom<'a, ()>,
-    news: Seldom<'a, ()>,
+    ends: [PollOnWake<'a, End>; 2],
+    dropped: PollOnWake<'a, ()>,
+    news: PollOnWake<'a, ()>,
 }
 
 /// Waits for the next client message, while watching for engine shutdown and the idle timeout.
 async fn wait(
     session: &mut Session,
     wire: &mut Wire,
-    heard: &mut Heard<'_>,
+    heard: &mut IdleEvents<'_>,
 ) -> Result<Option<Frame>, Failure> {
     count(wire);
     turn::rest();
@@ -309,7 +311,7 @@ async fn wait(
                     codes::IDLE_IN_TRANSACTION_TIMEOUT,
                     "terminating connection due to idle-in-transaction timeout",
                 ))),
-                () = &mut heard.news, if session.takes_news() => heard.news = Seldom::new(session.news()),
+                () = &mut heard.news, if session.takes_news() => heard.news = PollOnWake::new(session.news()),
             }
         }
         session.tell_news(&mut wire.out);

@@ -23,10 +23,10 @@ use sextant_sql::Database;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
-use crate::door::Door;
-use crate::pasts::Pasts;
+use crate::door::Authenticator;
+use crate::pasts::TimeTravel;
 use crate::session::{End, Hub};
-use activity::Shown;
+use activity::SessionActivity;
 pub(crate) use metrics::register as register_metrics;
 use registry::Registry;
 use threads::Threads;
@@ -75,10 +75,10 @@ pub struct Server {
     /// The shared state for LISTEN and NOTIFY.
     hub: Arc<Hub>,
     /// The authenticator.
-    door: Arc<Door>,
+    door: Arc<Authenticator>,
     limits: Limits,
     threads: Threads,
-    pasts: OnceLock<Arc<Pasts>>,
+    pasts: OnceLock<Arc<TimeTravel>>,
     /// One permit for each allowed connection.
     places: Arc<Semaphore>,
     /// The total number of permits in `places`.
@@ -100,14 +100,18 @@ impl Server {
     /// # Errors
     /// The session threads cannot be started.
     pub fn new(database: Arc<Database>, limits: Limits) -> std::io::Result<Arc<Server>> {
-        Server::behind(Door::plain(), database, limits)
+        Server::behind(Authenticator::plain(), database, limits)
     }
 
     /// Like [`Server::new`], but with the given authenticator.
     ///
     /// # Errors
     /// The session threads cannot be started.
-    pub fn behind(door: Arc<Door>, database: Arc<Database>, limits: Limits) -> std::io::Result<Arc<Server>> {
+    pub fn behind(
+        door: Arc<Authenticator>,
+        database: Arc<Database>,
+        limits: Limits,
+    ) -> std::io::Result<Arc<Server>> {
         let registry = Registry::new(limits.connections_max, limits.reserved, Arc::clone(&door));
         let threads = Threads::start()?;
         let places_all = limits.connections_max.saturating_add(STARTUPS_EXTRA).min(Semaphore::MAX_PERMITS);
@@ -127,7 +131,7 @@ impl Server {
     }
 
     /// Enables time travel (`sextant.as_of`). Must be called once, before the first session.
-    pub(crate) fn look_back(&self, pasts: Arc<Pasts>) {
+    pub(crate) fn enable_time_travel(&self, pasts: Arc<TimeTravel>) {
         let _ = self.pasts.set(pasts);
     }
 
@@ -181,7 +185,7 @@ impl Server {
     }
 
     /// Returns how long the server has had no connections. Must be polled regularly to be accurate.
-    pub(crate) fn quiet_for(&self) -> Duration {
+    pub(crate) fn idle_time(&self) -> Duration {
         let is_empty = self.places.available_permits() == self.places_all;
         let came = self.came.load(Relaxed);
         let mut quiet = self.quiet.lock();
@@ -199,12 +203,12 @@ impl Server {
     /// Limits sessions to `processors` CPUs.
     pub(crate) fn allow_processors(&self, processors: usize) {
         self.threads.allow(processors);
-        sextant_sql::allow_processors(processors);
+        sextant_sql::set_max_processors(processors);
     }
 
     /// Returns the current activity of each session.
     #[must_use]
-    pub fn activity(&self) -> Vec<Shown> {
+    pub fn activity(&self) -> Vec<SessionActivity> {
         self.registry.activity()
     }
 
@@ -217,7 +221,7 @@ impl Server {
             if let Some(why) = open.as_ref().filter(|_| open != said) {
                 tracing::warn!(
                     "{why}. Whoever gets there can read and change all data. Give the superuser a password (ALTER ROLE postgres \
-                     PASSWORD '...'), or listen on 127.0.0.1: docs/connecting.md"
+                     PASSWORD '...'), or listen on 127.0.0.1: docs/security.md"
                 );
             }
             said = open;

@@ -11,9 +11,9 @@ use sextant_sql::{HostRule, Login, SessionState, Sessions};
 use sextant_values::SqlError;
 use tokio::sync::Notify;
 
-use super::activity::{Activity, Client, Shown};
+use super::activity::{Activity, Client, SessionActivity};
 use super::metrics;
-use crate::door::Door;
+use crate::door::Authenticator;
 use crate::session::{End, Interrupt, codes};
 
 struct Entry {
@@ -40,7 +40,7 @@ pub(super) struct Registry {
     reserved: usize,
     emptied: Notify,
     /// The authenticator, which provides the rows of `pg_hba_file_rules`.
-    door: Arc<Door>,
+    door: Arc<Authenticator>,
 }
 
 impl std::fmt::Debug for Registry {
@@ -100,7 +100,7 @@ pub(super) struct Ticket {
 
 impl Registry {
     /// Creates a registry for `limit` sessions, of which `reserved` are for superusers.
-    pub(super) fn new(limit: usize, reserved: usize, door: Arc<Door>) -> Arc<Registry> {
+    pub(super) fn new(limit: usize, reserved: usize, door: Arc<Authenticator>) -> Arc<Registry> {
         Arc::new(Registry {
             inner: Mutex::default(),
             secrets: RandomState::new(),
@@ -171,7 +171,7 @@ impl Registry {
     }
 
     /// Returns the current activity of each session.
-    pub(super) fn activity(&self) -> Vec<Shown> {
+    pub(super) fn activity(&self) -> Vec<SessionActivity> {
         let now = Instant::now();
         let inner = self.inner.lock();
         inner.sessions.iter().map(|(pid, entry)| entry.activity.show(*pid, &entry.client, now)).collect()
@@ -263,7 +263,7 @@ mod tests {
 
     #[test]
     fn the_limit_holds_and_places_come_back() {
-        let registry = Registry::new(2, 3, Door::plain());
+        let registry = Registry::new(2, 3, Authenticator::plain());
         let admit = || registry.admit(Client::default(), &login("", true, None));
         let one = admit().unwrap();
         let two = admit().unwrap();
@@ -275,7 +275,7 @@ mod tests {
 
     #[test]
     fn the_last_places_are_for_superusers_and_a_role_has_its_own_limit() {
-        let registry = Registry::new(5, 2, Door::plain());
+        let registry = Registry::new(5, 2, Authenticator::plain());
         let admit = |user: &str, limit| {
             let admitted = registry.admit(client(user), &login(user, user == "root", limit));
             admitted.map_err(|error| error.message.clone())
@@ -290,7 +290,7 @@ mod tests {
 
     #[test]
     fn only_the_right_secret_cancels() {
-        let registry = Registry::new(1, 0, Door::plain());
+        let registry = Registry::new(1, 0, Authenticator::plain());
         let ticket = registry.admit(Client::default(), &login("", true, None)).unwrap();
         assert!(!registry.cancel(ticket.process, ticket.secret ^ 1));
         assert!(ticket.interrupt.stopped().is_none());

@@ -13,7 +13,7 @@ use std::task::{Context, Poll, Wake, Waker};
 use parking_lot::Mutex;
 
 /// A future that polls its inner future only after that has been woken.
-pub(super) struct Seldom<'a, T> {
+pub(super) struct PollOnWake<'a, T> {
     future: Pin<Box<dyn Future<Output = T> + Send + 'a>>,
     bell: Arc<Bell>,
     /// A copy of the waker in `bell`, for comparison without taking the lock.
@@ -32,15 +32,15 @@ impl Wake for Bell {
     }
 }
 
-impl<'a, T> Seldom<'a, T> {
+impl<'a, T> PollOnWake<'a, T> {
     pub(super) fn new(future: impl Future<Output = T> + Send + 'a) -> Self {
         let task = Waker::noop().clone();
         let bell = Arc::new(Bell { has_rung: AtomicBool::new(true), task: Mutex::new(task.clone()) });
-        Seldom { future: Box::pin(future), bell, task }
+        PollOnWake { future: Box::pin(future), bell, task }
     }
 }
 
-impl<T> Future for Seldom<'_, T> {
+impl<T> Future for PollOnWake<'_, T> {
     type Output = T;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<T> {
@@ -78,7 +78,7 @@ mod tests {
     #[test]
     fn it_is_polled_once_woken_and_wakes_the_task_that_asked_last() {
         let ((send, mut sent), polls) = (oneshot::channel(), AtomicUsize::new(0));
-        let mut seldom = Seldom::new(poll_fn(|context| {
+        let mut seldom = PollOnWake::new(poll_fn(|context| {
             polls.fetch_add(1, Ordering::Relaxed);
             Pin::new(&mut sent).poll(context)
         }));

@@ -8,7 +8,7 @@ use bytes::BytesMut;
 use sextant_values::{SqlError, sqlstate};
 
 use super::registry::{Registry, Ticket};
-use crate::door::{Door, HANDSHAKES};
+use crate::door::{Authenticator, HANDSHAKES};
 use crate::session::{Failure, codes};
 use crate::wire::startup::{Startup, decode};
 use crate::wire::{Wire, backend};
@@ -40,7 +40,7 @@ pub(super) async fn read(
     wire: &mut Wire,
     peer: SocketAddr,
     registry: &Registry,
-    door: &Door,
+    door: &Authenticator,
 ) -> Result<Opening, Failure> {
     if door.tls().is_some() && wire.begins_encrypted().await? {
         encrypt(wire, peer, door).await?;
@@ -78,7 +78,7 @@ pub(super) async fn read(
                 ));
             }
             Startup::Session { minor, parameters } => {
-                return take_apart(minor, parameters).map(Opening::Session);
+                return parse_parameters(minor, parameters).map(Opening::Session);
             }
         }
     }
@@ -98,7 +98,7 @@ async fn answer_in_clear(wire: &mut Wire, answer: &[u8]) -> Result<(), Failure> 
     Ok(())
 }
 
-async fn encrypt(wire: &mut Wire, peer: SocketAddr, door: &Door) -> Result<(), Failure> {
+async fn encrypt(wire: &mut Wire, peer: SocketAddr, door: &Authenticator) -> Result<(), Failure> {
     let Some(tls) = door.tls() else { return Ok(()) };
     let outcome = wire.encrypt(&tls.acceptor, tls.binding.clone()).await;
     let name = if outcome.is_ok() { "done" } else { "failed" };
@@ -114,7 +114,7 @@ fn fatal(code: &'static str, message: impl Into<String>) -> Failure {
     Failure::Fatal(SqlError::new(code, message))
 }
 
-fn take_apart(minor: u16, parameters: Vec<(String, String)>) -> Result<Parameters, Failure> {
+fn parse_parameters(minor: u16, parameters: Vec<(String, String)>) -> Result<Parameters, Failure> {
     let mut got = Parameters { negotiate: minor > 0, ..Parameters::default() };
     let mut settings = Vec::new();
     for (name, value) in parameters {
@@ -211,10 +211,10 @@ mod tests {
 
     #[test]
     fn the_database_defaults_to_the_user_and_a_user_is_needed() {
-        let got = take_apart(2, owned(&[("user", "me"), ("_pq_.x", "1")])).unwrap();
+        let got = parse_parameters(2, owned(&[("user", "me"), ("_pq_.x", "1")])).unwrap();
         assert_eq!((got.user.as_str(), got.database.as_str()), ("me", "me"));
         assert!(got.negotiate);
-        assert!(take_apart(0, owned(&[("database", "d")])).is_err());
-        assert!(take_apart(0, owned(&[("user", "u"), ("replication", "database")])).is_err());
+        assert!(parse_parameters(0, owned(&[("database", "d")])).is_err());
+        assert!(parse_parameters(0, owned(&[("user", "u"), ("replication", "database")])).is_err());
     }
 }

@@ -89,7 +89,7 @@ impl Threads {
         });
         let for_long_work = Arc::clone(&self.for_long_work);
         if let Some(home) = Place::with_fewest(&self.homes) {
-            Moving { work, home, for_long_work }.live_at_home();
+            MigratingSession { work, home, for_long_work }.live_at_home();
         }
         Ok(())
     }
@@ -147,13 +147,13 @@ impl Drop for Place {
 
 /// A session that can move between threads. Its socket and timers stay registered with the runtime that created them, and wake the
 /// session on any thread.
-struct Moving {
+struct MigratingSession {
     work: Pin<Box<dyn Future<Output = ()> + Send>>,
     home: Place,
     for_long_work: Arc<[Thread]>,
 }
 
-impl Moving {
+impl MigratingSession {
     /// Runs the session on its home thread until its work turns out to be long.
     fn live_at_home(mut self) {
         let Thread { runtime, poller, pass, .. } = self.home.0.clone();
@@ -235,7 +235,7 @@ mod tests {
             while let Ok(millis) = stream.read_u8().await {
                 let end = std::time::Instant::now() + Duration::from_millis(millis.into());
                 while std::time::Instant::now() < end {
-                    turn::give_way().await;
+                    turn::yield_if_due().await;
                 }
                 let at = here();
                 stream.write_all(format!("{at:20}").as_bytes()).await.expect("told");

@@ -8,7 +8,7 @@ use super::{Failure, Session};
 
 impl Session {
     /// Audits the outcome of a statement that runs its own transactions, such as CREATE DATABASE.
-    pub(super) fn note_apart(&self, statement: &Statement, done: &Result<Tag, Failure>) {
+    pub(super) fn audit_standalone(&self, statement: &Statement, done: &Result<Tag, Failure>) {
         use StatementKind as K;
         let (class, command) = match statement.kind() {
             K::RenameDatabase { .. } => (ChangeClass::Role, "ALTER DATABASE"),

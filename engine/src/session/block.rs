@@ -347,7 +347,7 @@ impl Session {
 
     async fn commit_and_wait(&mut self, wire: &Wire) -> SqlResult<()> {
         // Run deferred triggers first, so that their notifications are sent too.
-        let ready = match self.settle(wire).await {
+        let ready = match self.run_deferred(wire).await {
             Ok(()) if self.has_to_prepare() => Box::pin(self.before_commit(wire)).await,
             settled => settled.map(|()| None),
         };
@@ -369,10 +369,10 @@ impl Session {
     }
 
     /// Runs the deferred constraint checks and triggers.
-    async fn settle(&mut self, wire: &Wire) -> SqlResult<()> {
+    async fn run_deferred(&mut self, wire: &Wire) -> SqlResult<()> {
         let Some(mut txn) = self.block.txn.take() else { return Ok(()) };
         let settled = {
-            let asked = pin!(sextant_sql::settle(&self.db, &self.context, &mut txn));
+            let asked = pin!(sextant_sql::run_pre_commit(&self.db, &self.context, &mut txn));
             self.guard.run(wire, asked).await
         };
         self.block.txn = Some(txn);
@@ -415,7 +415,7 @@ impl Session {
             return self.rollback();
         }
         if let Some(last) = self.block.savepoints.len().checked_sub(1) {
-            self.take_back(last);
+            self.undo_to_savepoint(last);
         } else {
             if let Some(txn) = self.block.txn.take() {
                 txn.rollback();

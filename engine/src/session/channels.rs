@@ -65,7 +65,7 @@ struct Inbox {
 
 /// A LISTEN, UNLISTEN or NOTIFY action that takes effect at commit.
 #[derive(Debug)]
-enum Wish {
+enum PendingAction {
     Listen(String),
     /// UNLISTEN of one channel, or of all channels if `None`.
     Unlisten(Option<String>),
@@ -81,7 +81,7 @@ pub(super) struct Mailbox {
     process: i32,
     inbox: Arc<Inbox>,
     listens: Mutex<BTreeSet<String>>,
-    wishes: Mutex<Vec<Wish>>,
+    wishes: Mutex<Vec<PendingAction>>,
 }
 
 /// Notifications that are delivered if their transaction commits.
@@ -107,7 +107,7 @@ impl Mailbox {
 
     /// Takes the commit order lock and reserves queue space for the transaction's notifications. Returns `None` if there are none.
     pub(super) async fn prepare(&self) -> SqlResult<Option<Outgoing>> {
-        if !self.wishes.lock().iter().any(|wish| matches!(wish, Wish::Notify(..))) {
+        if !self.wishes.lock().iter().any(|wish| matches!(wish, PendingAction::Notify(..))) {
             return Ok(None);
         }
         let order = self.hub.order.clone().lock_owned().await;
@@ -115,7 +115,7 @@ impl Mailbox {
         let (mut seen, mut all) = (HashSet::new(), Vec::new());
         for wish in wishes.iter() {
             // Duplicate notifications are delivered only once.
-            if let Wish::Notify(channel, payload) = wish
+            if let PendingAction::Notify(channel, payload) = wish
                 && seen.insert((channel, payload))
             {
                 all.push(Arc::new(Notification {
@@ -138,19 +138,19 @@ impl Mailbox {
         let mut listens = self.listens.lock();
         for wish in wishes {
             match wish {
-                Wish::Listen(channel) => {
+                PendingAction::Listen(channel) => {
                     self.hub.enter((self.database, &channel), self.process, &self.inbox);
                     listens.insert(channel);
                 }
-                Wish::Unlisten(None) => {
+                PendingAction::Unlisten(None) => {
                     let all = std::mem::take(&mut *listens);
                     all.into_iter().for_each(|one| self.hub.leave((self.database, one), self.process));
                 }
-                Wish::Unlisten(Some(channel)) => {
+                PendingAction::Unlisten(Some(channel)) => {
                     listens.remove(&channel);
                     self.hub.leave((self.database, channel), self.process);
                 }
-                Wish::Notify(..) => {}
+                PendingAction::Notify(..) => {}
             }
         }
         drop(listens);
@@ -165,7 +165,7 @@ impl Mailbox {
     }
 
     /// Waits until the inbox has a notification.
-    pub(super) async fn news(&self) {
+    pub(super) async fn wait_for_notification(&self) {
         loop {
             let notified = self.inbox.news.notified();
             tokio::pin!(notified);
@@ -205,16 +205,16 @@ impl Channels for Mailbox {
         if wishes.len() >= ROOM / OVERHEAD {
             return Err(full());
         }
-        wishes.push(Wish::Notify(channel.to_owned(), payload.to_owned()));
+        wishes.push(PendingAction::Notify(channel.to_owned(), payload.to_owned()));
         Ok(())
     }
 
     fn listen(&self, channel: &str) {
-        self.wishes.lock().push(Wish::Listen(channel.to_owned()));
+        self.wishes.lock().push(PendingAction::Listen(channel.to_owned()));
     }
 
     fn unlisten(&self, channel: Option<&str>) {
-        self.wishes.lock().push(Wish::Unlisten(channel.map(str::to_owned)));
+        self.wishes.lock().push(PendingAction::Unlisten(channel.map(str::to_owned)));
     }
 
     fn mark(&self) -> usize {

@@ -6,7 +6,7 @@
 use std::pin::pin;
 
 use bytes::Bytes;
-use sextant_sql::{CopyEncoding, CopyFormat, CopyIn, CopyPlace, CopySpec, StatementKind};
+use sextant_sql::{CopyEncoding, CopyErrorLocation, CopyFormat, CopyIn, CopySpec, StatementKind};
 use sextant_tables::turn;
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
@@ -75,7 +75,7 @@ impl Session {
 
     /// Reads the next CopyData or CopyDone message, skipping Sync and Flush.
     async fn piece(&mut self, wire: &mut Wire) -> Result<Piece, Failure> {
-        turn::give_way_often().await;
+        turn::yield_if_due_amortized().await;
         self.guard.check()?;
         loop {
             let next = pin!(async { Ok(wire.next().await) });
@@ -130,7 +130,7 @@ impl TextRows {
 
     async fn put_lines(&mut self, last: bool, txn: &mut Transaction) -> SqlResult<()> {
         while self.lines.advance(last)? {
-            turn::give_way_often().await;
+            turn::yield_if_due_amortized().await;
             match self.header.take() {
                 Some(false) => continue,
                 Some(true) => {
@@ -156,19 +156,19 @@ impl TextRows {
     fn context(&self) -> Option<String> {
         let (table, line) = (self.sink.table(), self.lines.number());
         Some(match self.sink.place() {
-            CopyPlace::Column(n) => {
+            CopyErrorLocation::Column(n) => {
                 let name = &self.sink.columns()[n].name;
                 match self.fields.iter().nth(n).flatten() {
                     Some(value) => format!("COPY {table}, line {line}, column {name}: \"{}\"", shown(value)),
                     None => format!("COPY {table}, line {line}, column {name}: null input"),
                 }
             }
-            CopyPlace::Written(line) => format!("COPY {table}, line {line}"),
-            CopyPlace::Row if self.lines.has_line() => {
+            CopyErrorLocation::Written(line) => format!("COPY {table}, line {line}"),
+            CopyErrorLocation::Row if self.lines.has_line() => {
                 format!("COPY {table}, line {line}: \"{}\"", shown(self.lines.line()))
             }
-            CopyPlace::Row => format!("COPY {table}, line {line}"),
-            CopyPlace::Statement => return None,
+            CopyErrorLocation::Row => format!("COPY {table}, line {line}"),
+            CopyErrorLocation::Statement => return None,
         })
     }
 }
@@ -237,7 +237,7 @@ struct BinaryRows {
 impl BinaryRows {
     async fn put_rows(&mut self, last: bool, txn: &mut Transaction) -> SqlResult<()> {
         while let Some(fields) = self.reader.next()? {
-            turn::give_way_often().await;
+            turn::yield_if_due_amortized().await;
             self.row += 1;
             self.sink.begin_row(self.row);
             let (got, expected) = (fields.len(), self.sink.columns().len());
@@ -267,13 +267,13 @@ impl BinaryRows {
     fn context(&self) -> Option<String> {
         let (table, row) = (self.sink.table(), self.row);
         Some(match self.sink.place() {
-            CopyPlace::Column(n) => {
+            CopyErrorLocation::Column(n) => {
                 format!("COPY {table}, line {row}, column {}", self.sink.columns()[n].name)
             }
-            CopyPlace::Written(row) => format!("COPY {table}, line {row}"),
+            CopyErrorLocation::Written(row) => format!("COPY {table}, line {row}"),
             // Before the first row, the error is in the header and has no line number.
-            CopyPlace::Row if row > 0 => format!("COPY {table}, line {row}"),
-            CopyPlace::Row | CopyPlace::Statement => return None,
+            CopyErrorLocation::Row if row > 0 => format!("COPY {table}, line {row}"),
+            CopyErrorLocation::Row | CopyErrorLocation::Statement => return None,
         })
     }
 }

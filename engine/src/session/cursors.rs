@@ -10,14 +10,14 @@ use std::sync::Arc;
 
 use sextant_parser::ast::FetchDirection as To;
 use sextant_sql::{
-    CursorInfo, CursorOptions, Keeping, KeptRows, ParsedStatement, RowBatch, RowPlace, StatementKind,
-    only_forward,
+    CursorInfo, CursorOptions, CursorRetention, CursorRows, ParsedStatement, RowBatch, RowPlace,
+    StatementKind, forward_only_error,
 };
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, now_micros, sqlstate};
 
 use super::portal::{Portal, Progress, Running, Statement};
 use super::rows::{self, Formats};
-use super::run::{Ran, Tag};
+use super::run::{PortalOutcome, Tag};
 use super::{Failure, Session, codes, metrics};
 use crate::wire::Wire;
 
@@ -31,7 +31,7 @@ pub(super) struct Cursor {
     created: i64,
     /// The running query, or `None` once it has returned all rows.
     running: Option<Running>,
-    rows: KeptRows,
+    rows: CursorRows,
     /// The 1-based number of the current row, or 0 before the first row.
     at: u64,
     /// The table rows that the current row comes from.
@@ -143,9 +143,9 @@ impl Session {
 
     fn cursor(&self, options: CursorOptions, statement: Arc<str>, running: Running) -> Cursor {
         let keeping = match options.scroll {
-            Some(true) => Keeping::All,
-            Some(false) => Keeping::Last,
-            None => Keeping::InMemory,
+            Some(true) => CursorRetention::All,
+            Some(false) => CursorRetention::Last,
+            None => CursorRetention::InMemory,
         };
         Cursor {
             options,
@@ -153,7 +153,7 @@ impl Session {
             statement,
             created: now_micros(),
             running: Some(running),
-            rows: KeptRows::new(&self.db, &self.context, keeping),
+            rows: CursorRows::new(&self.db, &self.context, keeping),
             at: 0,
             places: None,
         }
@@ -195,7 +195,7 @@ impl Session {
         portal: &mut Portal,
         limit: u64,
         wire: &mut Wire,
-    ) -> Result<Ran, Failure> {
+    ) -> Result<PortalOutcome, Failure> {
         let mut cursor = self.as_cursor(portal, wire).await?;
         let to = To::Forward(i64::try_from(limit).ok().filter(|limit| *limit > 0));
         let formats = if cursor.options.binary { Formats::Binary } else { portal.formats.clone() };
@@ -205,9 +205,9 @@ impl Session {
         portal.progress = Progress::Cursor(cursor);
         gone?;
         Ok(if limit > 0 && count == limit {
-            Ran::Suspended
+            PortalOutcome::Suspended
         } else {
-            Ran::Done(format!("SELECT {count}").into())
+            PortalOutcome::Done(format!("SELECT {count}").into())
         })
     }
 
@@ -309,7 +309,7 @@ impl Session {
         wire: &mut Wire,
     ) -> Result<(), Failure> {
         if cursor.options.scroll == Some(false) {
-            return Err(only_forward().into());
+            return Err(forward_only_error().into());
         }
         while count.is_none_or(|count| reader.count < count) {
             cursor.at = cursor.at.saturating_sub(1);
@@ -329,7 +329,7 @@ impl Session {
         wire: &mut Wire,
     ) -> Result<(), Failure> {
         if target <= cursor.at && cursor.at > 0 && cursor.options.scroll == Some(false) {
-            return Err(only_forward().into());
+            return Err(forward_only_error().into());
         }
         let is_there = self.read(cursor, target, reader, wire).await?;
         cursor.at = if is_there || target == 0 { target } else { cursor.end() };
@@ -352,7 +352,7 @@ impl Session {
             self.guard.send_if_full(wire).await?;
         }
         if n < cursor.rows.forgotten() {
-            return Err(only_forward().into());
+            return Err(forward_only_error().into());
         }
         let Some(row) = cursor.rows.get(n).await? else { return Ok(false) };
         reader.count += 1;

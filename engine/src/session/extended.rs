@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use sextant_sql::StatementKind;
-use sextant_sql::catalog::Names;
+use sextant_sql::catalog::NameResolver;
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, decode_binary, decode_text, sqlstate};
 
 use super::block::State;
 use super::encoding::decode_value;
 use super::portal::{Portal, Statement};
 use super::rows::{self, Formats};
-use super::run::{Derived, Ran};
+use super::run::{DerivedSettings, PortalOutcome};
 use super::simple::complete;
 use super::{Failure, Session, codes, metrics};
 use crate::wire::frontend::{Bind, Frontend, Target};
@@ -101,7 +101,7 @@ impl Session {
         self.refuse_in_failed(statement.kind())?;
         self.portals.check_free(bind.portal)?;
         self.await_commits(statement.kind(), wire).await?;
-        let statement = self.fresh(bind.statement, statement).await?;
+        let statement = self.replan_if_stale(bind.statement, statement).await?;
         let path = &self.context.session().search_path;
         let parameters = parameters(bind, &statement, &self.derived, path, self.began())?;
         let columns = match &statement.plan {
@@ -118,7 +118,7 @@ impl Session {
 
     /// Returns the statement, replanned if the catalog or the settings have changed. The result columns must stay the same,
     /// because the client already knows them.
-    pub(super) async fn fresh(
+    pub(super) async fn replan_if_stale(
         &mut self,
         name: &str,
         statement: Arc<Statement>,
@@ -142,7 +142,7 @@ impl Session {
     async fn describe_statement(&mut self, name: &str, wire: &mut Wire) -> Result<(), Failure> {
         let statement = Arc::clone(self.statements.get(name)?);
         self.refuse_in_failed(statement.kind())?;
-        let statement = self.fresh(name, statement).await?;
+        let statement = self.replan_if_stale(name, statement).await?;
         let types: Vec<u32> = statement.plan.iter().flat_map(|plan| plan.parameter_oids()).collect();
         backend::parameter_description(&mut wire.out, types.into_iter());
         self.describe_columns(&statement, &Formats::Text, wire);
@@ -174,7 +174,9 @@ impl Session {
                 self.portals.put(name, portal);
                 return Ok(());
             }
-            StatementKind::CopyTo(_) => Ran::Done(Box::pin(self.copy_out(&mut portal, wire)).await?),
+            StatementKind::CopyTo(_) => {
+                PortalOutcome::Done(Box::pin(self.copy_out(&mut portal, wire)).await?)
+            }
             _ if portal.cursor().is_some() => Box::pin(self.run_cursor(&mut portal, limit, wire)).await?,
             _ if portal.plan.is_some() => self.run_planned(&mut portal, limit, wire).await?,
             kind => {
@@ -184,7 +186,7 @@ impl Session {
                 {
                     return Err(super::steer::not_in_block(what).into());
                 }
-                Ran::Done(Box::pin(self.steer(&portal, false, wire)).await?)
+                PortalOutcome::Done(Box::pin(self.run_utility(&portal, false, wire)).await?)
             }
         };
         // COMMIT and ROLLBACK close all portals, including this one.
@@ -192,8 +194,8 @@ impl Session {
             self.portals.put(name, portal);
         }
         match ran {
-            Ran::Done(tag) => complete(statement.kind(), Some(tag), wire),
-            Ran::Suspended => backend::portal_suspended(&mut wire.out),
+            PortalOutcome::Done(tag) => complete(statement.kind(), Some(tag), wire),
+            PortalOutcome::Suspended => backend::portal_suspended(&mut wire.out),
         }
         self.guard.send_if_full(wire).await
     }
@@ -203,12 +205,12 @@ impl Session {
 pub(super) fn parameters(
     bind: &Bind<'_>,
     statement: &Statement,
-    derived: &Derived,
+    derived: &DerivedSettings,
     path: &[String],
     began: Option<i64>,
 ) -> SqlResult<Vec<Datum>> {
     let types = statement.parameters();
-    let none = Names::new(None, &[]);
+    let none = NameResolver::new(None, &[]);
     let names = statement.with_parameters().map_or(none, |plan| plan.names(path));
     let formatting = Formatting { styles: &derived.styles, catalog: &names, began };
     if bind.parameters.len() != types.len() {

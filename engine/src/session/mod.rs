@@ -78,7 +78,7 @@ use guard::Guard;
 use plans::Plans;
 use portal::{Portals, Statements};
 use routed::Routed;
-use run::Derived;
+use run::DerivedSettings;
 use slow::{Part, Stopwatch};
 use travel::Travel;
 
@@ -103,7 +103,7 @@ pub struct Session {
     settings_in_context: u64,
     guard: Guard,
     block: Block,
-    derived: Derived,
+    derived: DerivedSettings,
     statements: Statements,
     portals: Portals,
     plans: Plans,
@@ -145,7 +145,7 @@ impl Session {
             settings.lock().fix("in_hot_standby", "on");
         }
         context.set_settings(settings.clone());
-        let derived = Derived::of(&settings.lock());
+        let derived = DerivedSettings::of(&settings.lock());
         let mailbox = Arc::new(Mailbox::new(hub, db.catalog.view(None).own_database(), process));
         context.set_channels(mailbox.clone());
         Session {
@@ -259,7 +259,7 @@ impl Session {
     /// Writes the messages that follow authentication: the reported settings and the first ReadyForQuery.
     pub fn greet(&mut self, out: &mut BytesMut) {
         self.refresh();
-        self.ask_routed();
+        self.start_router_reports();
         self.ready(out);
     }
 
@@ -275,7 +275,7 @@ impl Session {
     /// Returns a future that completes when there are notifications for the client.
     pub fn news(&self) -> impl Future<Output = ()> + Send + use<> {
         let mailbox = Arc::clone(&self.mailbox);
-        async move { mailbox.news().await }
+        async move { mailbox.wait_for_notification().await }
     }
 
     /// Whether notifications may be sent now, which is only outside a transaction block.
@@ -308,7 +308,7 @@ impl Session {
     /// Closes the session and rolls back any open transaction.
     pub fn close(&mut self) {
         self.rollback();
-        self.go_home();
+        self.return_to_present();
     }
 
     /// Drops a closed session's temporary tables. Tables that cannot be dropped now are dropped at the next engine start.
@@ -439,7 +439,7 @@ impl Session {
             self.tell_news(out);
         }
         self.settings.lock().report(|name, value| backend::parameter_status(out, name, value));
-        self.tell_router(out);
+        self.report_to_router(out);
         backend::ready(out, self.block.status());
     }
 

@@ -36,7 +36,7 @@ fn shown(statement: &Statement) -> String {
 
 impl Session {
     /// Starts reporting session state if a router requested it.
-    pub(super) fn ask_routed(&mut self) {
+    pub(super) fn start_router_reports(&mut self) {
         if self.settings.lock().get("sextant.router") == "on" {
             self.routed = Some(Box::default());
             // The first call starts tracking changes to prepared statements.
@@ -45,7 +45,7 @@ impl Session {
     }
 
     /// Reports changed session state to the router.
-    pub(super) fn tell_router(&mut self, out: &mut BytesMut) {
+    pub(super) fn report_to_router(&mut self, out: &mut BytesMut) {
         let Some(mut routed) = self.routed.take() else { return };
         routed.settings.report(&self.settings.lock(), |name, value| {
             parameter_status(out, &format!("sextant.set.{name}"), value);
@@ -54,7 +54,7 @@ impl Session {
             let value = statement.map(|statement| shown(statement)).unwrap_or_default();
             parameter_status(out, &format!("sextant.prepared.{name}"), &value);
         }
-        let kept = self.kept_here(&mut routed.temporary);
+        let kept = self.unmovable_state(&mut routed.temporary);
         if routed.kept.as_ref() != Some(&kept) {
             parameter_status(out, "sextant.kept", &kept);
             routed.kept = Some(kept);
@@ -68,7 +68,7 @@ impl Session {
     }
 
     /// Describes the session state that cannot move to another engine.
-    fn kept_here(&self, (version, has_temporary): &mut (Option<u64>, bool)) -> String {
+    fn unmovable_state(&self, (version, has_temporary): &mut (Option<u64>, bool)) -> String {
         let now = self.db.catalog.version(None);
         if version.replace(now) != Some(now) {
             *has_temporary = sextant_sql::has_temporary(&self.db, &self.context);

@@ -20,7 +20,7 @@ use crate::wire::{Keepalive, Wire};
 pub(super) type Tag = Cow<'static, str>;
 
 /// The result of running a portal.
-pub(super) enum Ran {
+pub(super) enum PortalOutcome {
     /// The portal completed with this command tag.
     Done(Tag),
     /// The row limit was reached first.
@@ -28,7 +28,7 @@ pub(super) enum Ran {
 }
 
 /// Values parsed from the settings. They are recomputed when a setting changes, not for each statement.
-pub(super) struct Derived {
+pub(super) struct DerivedSettings {
     pub(super) isolation: IsolationLevel,
     pub(super) read_only: bool,
     pub(super) deferrable: bool,
@@ -49,9 +49,9 @@ pub(super) struct Derived {
     pub(super) consistency: Consistency,
 }
 
-impl Derived {
-    pub(super) fn of(settings: &super::Settings) -> Derived {
-        Derived {
+impl DerivedSettings {
+    pub(super) fn of(settings: &super::Settings) -> DerivedSettings {
+        DerivedSettings {
             isolation: IsolationLevel::named(settings.get("default_transaction_isolation"))
                 .unwrap_or(IsolationLevel::ReadCommitted),
             read_only: settings.get("default_transaction_read_only") == "on",
@@ -89,7 +89,7 @@ impl Session {
             return;
         }
         self.settings_in_context = settings.generation();
-        self.derived = Derived::of(&settings);
+        self.derived = DerivedSettings::of(&settings);
         self.stopwatch.limit = settings.threshold("log_min_duration_statement");
         if self.block.txn.is_some() && settings.get("transaction_read_only") == "on" {
             // A function may have set `transaction_read_only`.
@@ -199,7 +199,7 @@ impl Session {
 
     /// Pulls the next batch of rows, and returns false at the end. Yields regularly, even if all pages are cached.
     pub(super) async fn pull(&mut self, running: &mut Running, wire: &Wire) -> SqlResult<bool> {
-        turn::give_way_often().await;
+        turn::yield_if_due_amortized().await;
         self.guard.check()?;
         let txn = self.block.txn.as_mut().ok_or_else(no_transaction)?;
         let work = pin!(running.execution.next_batch(txn));
@@ -219,7 +219,7 @@ impl Session {
         portal: &mut Portal,
         limit: u64,
         wire: &mut Wire,
-    ) -> Result<Ran, Failure> {
+    ) -> Result<PortalOutcome, Failure> {
         let plan = portal.plan.clone().ok_or_else(no_transaction)?;
         let mut running = match std::mem::replace(&mut portal.progress, Progress::Done) {
             Progress::Ready(parameters) => Box::new(self.start(&plan, portal.kind(), parameters)?),
@@ -227,7 +227,7 @@ impl Session {
             Progress::Cursor(_) => {
                 return Err(SqlError::internal("a cursor that is run as a statement").into());
             }
-            Progress::Done => return finished(portal).map(Ran::Done).map_err(Failure::Sql),
+            Progress::Done => return finished(portal).map(PortalOutcome::Done).map_err(Failure::Sql),
         };
         let sent = self.send(&mut running, portal, limit, wire).await;
         // Send the notices even if the statement failed afterwards.
@@ -238,7 +238,7 @@ impl Session {
         self.end_statement();
         match sent {
             Sent::All => {
-                Ok(Ran::Done(
+                Ok(PortalOutcome::Done(
                     match portal.kind() {
                         // The count covers this Execute only, not the portal's whole life.
                         StatementKind::Query => format!("SELECT {}", portal.sent),
@@ -249,7 +249,7 @@ impl Session {
             }
             Sent::Limit => {
                 portal.progress = Progress::Running(running);
-                Ok(Ran::Suspended)
+                Ok(PortalOutcome::Suspended)
             }
         }
     }

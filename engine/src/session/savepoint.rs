@@ -57,13 +57,13 @@ impl Session {
     pub(super) fn rollback_to_savepoint(&mut self, name: &str) -> SqlResult<()> {
         self.need_block("ROLLBACK TO SAVEPOINT")?;
         let number = self.find_savepoint(name)?;
-        self.take_back(number);
+        self.undo_to_savepoint(number);
         self.block.state = State::Open;
         Ok(())
     }
 
     /// Undoes everything after savepoint `number`. The savepoint itself remains.
-    pub(super) fn take_back(&mut self, number: usize) {
+    pub(super) fn undo_to_savepoint(&mut self, number: usize) {
         self.block.savepoints.truncate(number + 1);
         let Some(to) = self.block.savepoints.get(number) else {
             return;

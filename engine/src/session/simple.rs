@@ -10,7 +10,7 @@ use sextant_values::{SqlError, sqlstate};
 use super::block::{State, in_failed_block};
 use super::portal::{Portal, Statement};
 use super::rows::{self, Formats};
-use super::run::{Ran, Tag};
+use super::run::{PortalOutcome, Tag};
 use super::{Failure, Session, metrics};
 use crate::wire::{Wire, backend};
 
@@ -128,11 +128,11 @@ impl Session {
                     rows::describe(&mut wire.out, portal.columns(), &portal.formats);
                 }
                 match self.run_planned(&mut portal, 0, wire).await? {
-                    Ran::Done(tag) => Some(tag),
-                    Ran::Suspended => None,
+                    PortalOutcome::Done(tag) => Some(tag),
+                    PortalOutcome::Suspended => None,
                 }
             }
-            _ => Some(self.steer(&portal, true, wire).await?),
+            _ => Some(self.run_utility(&portal, true, wire).await?),
         };
         if last {
             self.finish_implicit(wire).await?;

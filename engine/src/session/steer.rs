@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use sextant_parser::ast::TypeName;
-use sextant_sql::catalog::Names;
+use sextant_sql::catalog::NameResolver;
 use sextant_sql::{
     Channels, Column, ExecutedWithin, IsolationLevel, ParsedStatement, Reindexed, StatementKind,
     TransactionModes,
@@ -15,7 +15,7 @@ use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_tex
 use super::block::State;
 use super::portal::{Portal, Statement};
 use super::rows::{self, Formats};
-use super::run::{Ran, Tag};
+use super::run::{PortalOutcome, Tag};
 use super::travel::AS_OF;
 use super::{Failure, Session};
 use crate::wire::Wire;
@@ -32,7 +32,7 @@ pub(super) fn text_column(name: &str) -> Column {
 
 impl Session {
     /// Runs a utility statement and returns its command tag. If `describe` is set, a RowDescription precedes any rows.
-    pub(super) async fn steer(
+    pub(super) async fn run_utility(
         &mut self,
         portal: &Portal,
         describe: bool,
@@ -54,11 +54,11 @@ impl Session {
             | K::Commit { .. }
             | K::Rollback { .. }
             | K::SetTransaction { .. }
-            | K::SetSnapshot(_) => Ok(Cow::Borrowed(self.steer_block(kind, wire).await?)),
+            | K::SetSnapshot(_) => Ok(Cow::Borrowed(self.run_transaction_control(kind, wire).await?)),
             // Boxed, so that the futures of frequent statements do not include the state of rare ones.
             _ => {
-                let done = Box::pin(self.steer_other(kind, portal, describe, wire)).await;
-                self.note_apart(&statement, &done);
+                let done = Box::pin(self.run_other_utility(kind, portal, describe, wire)).await;
+                self.audit_standalone(&statement, &done);
                 let tag = done?;
                 self.end_statement();
                 Ok(tag)
@@ -66,7 +66,7 @@ impl Session {
         }
     }
 
-    async fn steer_other(
+    async fn run_other_utility(
         &mut self,
         kind: &StatementKind,
         portal: &Portal,
@@ -129,7 +129,11 @@ impl Session {
         }
     }
 
-    async fn steer_block(&mut self, kind: &StatementKind, wire: &mut Wire) -> Result<&'static str, Failure> {
+    async fn run_transaction_control(
+        &mut self,
+        kind: &StatementKind,
+        wire: &mut Wire,
+    ) -> Result<&'static str, Failure> {
         match kind {
             StatementKind::Begin(modes, tag) => {
                 self.begin(*modes, wire)?;
@@ -305,7 +309,7 @@ impl Session {
                 let types = plan.parameters.iter().map(|ty| ty.oid).collect();
                 self.statement_of(within.with(prepared)?, types).await?
             }
-            None => self.fresh(name, statement).await?,
+            None => self.replan_if_stale(name, statement).await?,
         };
         let values = match parameters {
             Some(select) => self.values_of(select, &statement, wire).await?,
@@ -324,8 +328,10 @@ impl Session {
             rows::describe(&mut wire.out, portal.columns(), &portal.formats);
         }
         match self.run_planned(&mut portal, 0, wire).await? {
-            Ran::Done(tag) => Ok(tag),
-            Ran::Suspended => Err(SqlError::internal("a portal without limit was suspended").into()),
+            PortalOutcome::Done(tag) => Ok(tag),
+            PortalOutcome::Suspended => {
+                Err(SqlError::internal("a portal without limit was suspended").into())
+            }
         }
     }
 
@@ -347,7 +353,7 @@ impl Session {
         }
         let given = plan.columns.iter().map(|column| column.ty);
         let session = self.context.session();
-        let none = Names::new(None, &[]);
+        let none = NameResolver::new(None, &[]);
         let names = statement.plan.as_ref().map_or(none, |plan| plan.names(&session.search_path));
         for ((value, from), to) in values.iter_mut().zip(given).zip(types) {
             if from.oid != to.oid && !value.is_null() {
@@ -533,5 +539,5 @@ fn show_columns(name: &str) -> Vec<Column> {
     if name == "all" {
         return ["name", "setting", "description"].map(text_column).into();
     }
-    vec![text_column(super::settings::spelled(name))]
+    vec![text_column(super::settings::canonical_name(name))]
 }

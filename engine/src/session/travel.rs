@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use sextant_sql::{Database, Entered};
+use sextant_sql::{Database, DatabaseConnection};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Failure, Session};
-use crate::pasts::{EPOCH, Pasts};
+use crate::pasts::{EPOCH, TimeTravel};
 
 /// The name of the time travel setting.
 pub(super) const AS_OF: &str = "sextant.as_of";
@@ -15,15 +15,15 @@ pub(super) const AS_OF: &str = "sextant.as_of";
 /// A session's time travel state.
 #[derive(Default)]
 pub(super) struct Travel {
-    pasts: Option<Arc<Pasts>>,
+    pasts: Option<Arc<TimeTravel>>,
     /// The current database, saved while the session views the past.
     home: Option<Arc<Database>>,
-    past: Option<Entered>,
+    past: Option<DatabaseConnection>,
 }
 
 impl Session {
     /// Enables time travel for this session.
-    pub(crate) fn may_look_back(&mut self, pasts: Arc<Pasts>) {
+    pub(crate) fn enable_time_travel(&mut self, pasts: Arc<TimeTravel>) {
         self.travel.pasts = Some(pasts);
     }
 
@@ -31,7 +31,7 @@ impl Session {
     ///
     /// # Errors
     /// The same as for SET.
-    pub(crate) async fn begin_in_time(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn apply_initial_as_of(&mut self) -> Result<(), Failure> {
         let wanted = self.settings.lock().get(AS_OF).to_owned();
         if wanted.is_empty() { Ok(()) } else { self.go_to(&wanted).await }
     }
@@ -44,7 +44,7 @@ impl Session {
         }
         match value.filter(|value| !value.is_empty()) {
             Some(time) => self.go_to(time).await?,
-            None => self.go_home(),
+            None => self.return_to_present(),
         }
         self.settings.lock().keep(AS_OF, value.unwrap_or_default());
         Ok(())
@@ -68,7 +68,7 @@ impl Session {
     }
 
     /// Switches the session back to the current database.
-    pub(super) fn go_home(&mut self) {
+    pub(super) fn return_to_present(&mut self) {
         if let Some(home) = self.travel.home.take() {
             self.move_to(home);
             self.travel.past = None;

@@ -24,7 +24,7 @@ struct Known {
 
 impl Heat {
     /// Samples all frames, given as their page and cumulative hit count. Earlier usage decays by half with each sample.
-    pub(super) fn look(&mut self, frames: impl Iterator<Item = (Option<PageId>, u64)>) {
+    pub(super) fn sample(&mut self, frames: impl Iterator<Item = (Option<PageId>, u64)>) {
         for (at, (page, found)) in frames.enumerate() {
             if at == self.frames.len() {
                 self.frames.push(Known::default());
@@ -53,15 +53,15 @@ mod tests {
     fn what_is_used_now_comes_before_what_was_used_once() {
         let mut heat = Heat::default();
         let page = |n| Some(PageId(n));
-        heat.look([(page(1), 900), (page(2), 10), (None, 5), (page(4), 0)].into_iter());
+        heat.sample([(page(1), 900), (page(2), 10), (None, 5), (page(4), 0)].into_iter());
         assert_eq!(heat.hottest(), [PageId(1), PageId(2), PageId(4)]);
         // Page 1 is no longer used, and page 5 has replaced page 4.
         for round in 1..=6 {
-            heat.look([(page(1), 900), (page(2), 10 + 100 * round), (None, 5), (page(5), 0)].into_iter());
+            heat.sample([(page(1), 900), (page(2), 10 + 100 * round), (None, 5), (page(5), 0)].into_iter());
         }
         assert_eq!(heat.hottest(), [PageId(2), PageId(1), PageId(5)]);
         // A page does not inherit the score of the frame's previous page.
-        heat.look([(page(7), 901), (page(2), 610), (page(3), 7), (page(5), 0)].into_iter());
+        heat.sample([(page(7), 901), (page(2), 610), (page(3), 7), (page(5), 0)].into_iter());
         assert_eq!(heat.hottest(), [PageId(2), PageId(3), PageId(7), PageId(5)]);
     }
 }

@@ -57,7 +57,7 @@ pub(crate) fn register_metrics() {
 }
 
 /// The prewarming state of one page cache.
-pub(crate) struct Warmth {
+pub(crate) struct Prewarmer {
     file: PathBuf,
     identity: Identity,
     pool: Arc<BufferPool>,
@@ -69,15 +69,15 @@ pub(crate) struct Warmth {
     said: AtomicBool,
 }
 
-impl Warmth {
+impl Prewarmer {
     /// Creates the prewarming state for a volume's cache. Returns `None` if prewarming is disabled.
     pub(crate) fn new(
         config: &EngineConfig,
         identity: Identity,
         pool: &Arc<BufferPool>,
         capacity: &Arc<Capacity>,
-    ) -> Option<Warmth> {
-        Some(Warmth {
+    ) -> Option<Prewarmer> {
+        Some(Prewarmer {
             file: config.cache_list()?,
             identity,
             pool: Arc::clone(pool),
@@ -105,13 +105,13 @@ impl Warmth {
             // Skip the write if no page was accessed.
             let hits = self.pool.stats().hits;
             if hits != std::mem::replace(&mut seen, hits) {
-                self.note().await;
+                self.save_list().await;
             }
         }
     }
 
     /// Writes the current page list, unless prewarming is still in progress.
-    pub(crate) async fn note(&self) {
+    pub(crate) async fn save_list(&self) {
         if !self.is_warm.load(Relaxed) {
             return;
         }
@@ -119,7 +119,7 @@ impl Warmth {
         let (pool, heat) = (Arc::clone(&self.pool), Arc::clone(&self.heat));
         let write = spawn_blocking(move || {
             let mut heat = heat.lock();
-            heat.look(pool.uses());
+            heat.sample(pool.uses());
             // Release the pool early, because promoting a replica waits for exclusive ownership of its cache.
             drop(pool);
             list::write(&file, identity, &heat.hottest())
@@ -165,7 +165,7 @@ impl Warmth {
 }
 
 /// Runs prewarming if it is enabled. Never returns.
-pub(crate) async fn tend(warmth: Option<&Warmth>) {
+pub(crate) async fn run_prewarmer(warmth: Option<&Prewarmer>) {
     match warmth {
         Some(warmth) => warmth.tend().await,
         None => std::future::pending().await,

@@ -66,7 +66,7 @@ pub fn is_over() -> bool {
 }
 
 /// Yields to other tasks if the time slice has ended.
-pub async fn give_way() {
+pub async fn yield_if_due() {
     if is_over() {
         USED.set(true);
         BEGAN.set(None);
@@ -75,11 +75,11 @@ pub async fn give_way() {
 }
 
 /// Like [`give_way`], but checks the clock only occasionally. Use it between very short steps.
-pub async fn give_way_often() {
+pub async fn yield_if_due_amortized() {
     match STEPS_LEFT.get() {
         0 => {
             STEPS_LEFT.set(STEPS);
-            give_way().await;
+            yield_if_due().await;
         }
         left => STEPS_LEFT.set(left - 1),
     }
@@ -123,11 +123,11 @@ mod tests {
         while !is_over() {
             assert!(!was_used_up());
         }
-        assert!(gives_way(give_way()) && was_used_up());
+        assert!(gives_way(yield_if_due()) && was_used_up());
         begin();
-        assert!(!was_used_up() && !gives_way(give_way()));
+        assert!(!was_used_up() && !gives_way(yield_if_due()));
         sleep(TURN);
-        let steps = (0..=STEPS).find(|_| gives_way(give_way_often()));
+        let steps = (0..=STEPS).find(|_| gives_way(yield_if_due_amortized()));
         assert!(steps.is_some(), "short steps look now and then");
     }
 

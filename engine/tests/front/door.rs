@@ -10,7 +10,7 @@ use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
 };
 use sextant_engine::catalog::RoleInfo;
-use sextant_engine::door::{Door, Files, tls};
+use sextant_engine::door::{Authenticator, Files, tls};
 use sextant_engine::server::{Limits, Server};
 use sextant_engine::txn::Isolation;
 use sextant_engine::types::password::Verifier;
@@ -100,7 +100,7 @@ impl Guarded {
             .await;
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let addr = listener.local_addr().expect("an address");
-        let door = Door::new(Files { rules, tls: Some(tls) }, addr).expect("good files");
+        let door = Authenticator::new(Files { rules, tls: Some(tls) }, addr).expect("good files");
         let server = Server::behind(door, database, limits).expect("threads");
         tokio::spawn(server.clone().accept(listener));
         Guarded { addr, server, dir }
@@ -214,7 +214,7 @@ async fn a_port_that_lets_everybody_in_is_known_as_such() {
         });
         let files = Files { rules, tls: None };
         // Nothing listens on this address; only its value matters.
-        Door::new(files, listen.parse().expect("an address")).expect("good files")
+        Authenticator::new(files, listen.parse().expect("an address")).expect("good files")
     };
     let everywhere = |rules| at("0.0.0.0:5432", rules);
     assert_eq!(at("127.0.0.1:5432", None).is_open_to_all(&database), None);

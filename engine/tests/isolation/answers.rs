@@ -3,7 +3,7 @@
 
 use tokio_postgres::{Client, SimpleQueryMessage};
 
-use crate::player::{Place, Stage};
+use crate::player::{ScriptTarget, TestServer};
 use crate::postgres::Postgres;
 
 const SETUP: &[&str] = &[
@@ -127,7 +127,7 @@ async fn answer(client: &Client, sql: &str) -> Vec<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn what_does_not_fit_memory_comes_to_what_postgresql_says() {
     let Some(postgres) = Postgres::start_if_installed().await else { return };
-    let (hall, stage) = (postgres.hall("answers", &[]).await, Stage::open().await);
+    let (hall, stage) = (postgres.create_database("answers", &[]).await, TestServer::open().await);
     let (theirs, ours) = (hall.connect().await, stage.connect().await);
     for sql in SETUP {
         theirs.batch_execute(sql).await.expect("PostgreSQL takes it");
@@ -147,7 +147,7 @@ async fn what_does_not_fit_memory_comes_to_what_postgresql_says() {
 #[tokio::test(flavor = "multi_thread")]
 async fn values_that_are_looked_up_in_an_index_are_those_of_postgresql() {
     let Some(postgres) = Postgres::start_if_installed().await else { return };
-    let (hall, stage) = (postgres.hall("looked_up", &[]).await, Stage::open().await);
+    let (hall, stage) = (postgres.create_database("looked_up", &[]).await, TestServer::open().await);
     let (theirs, ours) = (hall.connect().await, stage.connect().await);
     for sql in INDEXED {
         theirs.batch_execute(sql).await.expect("PostgreSQL takes it");

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 
-use crate::player::Stage;
+use crate::player::TestServer;
 
 const WRITERS: usize = 4;
 const KILLS: usize = 30;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn whatever_was_answered_is_there_after_any_kill() {
-    let stage = Arc::new(Stage::open().await);
+    let stage = Arc::new(TestServer::open().await);
     let setup = stage.connect().await;
     setup.batch_execute("create table t (w int, n int, primary key (w, n))").await.expect("a table");
     let answered: Arc<Vec<AtomicI64>> = Arc::new((0..WRITERS).map(|_| AtomicI64::new(0)).collect());

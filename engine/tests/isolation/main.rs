@@ -22,7 +22,7 @@ mod snapshots;
 
 use std::path::PathBuf;
 
-use player::Stage;
+use player::TestServer;
 use script::Script;
 
 /// Returns the path and text of every script in a folder.
@@ -47,7 +47,7 @@ async fn every_script_comes_out_as_written() {
         let script = Script::parse(&text);
         let mut came = script.head();
         for level in script.levels() {
-            came.push_str(&player::play(&Stage::open().await, &script, level).await);
+            came.push_str(&player::play(&TestServer::open().await, &script, level).await);
         }
         if update {
             std::fs::write(&path, &came).expect("written");

@@ -15,34 +15,34 @@ use tokio_postgres::{Client, SimpleQueryMessage};
 use crate::script::Script;
 
 /// A server over a volume in memory; it ends with the test's runtime.
-pub(crate) struct Stage {
+pub(crate) struct TestServer {
     pub(crate) database: Arc<Database>,
     store: Arc<MemoryStore>,
     port: u16,
 }
 
-impl Stage {
-    pub(crate) async fn open() -> Stage {
-        Stage::over(MemoryStore::new()).await
+impl TestServer {
+    pub(crate) async fn open() -> TestServer {
+        TestServer::over(MemoryStore::new()).await
     }
 
     /// Simulates a kill, and starts a new engine on what is durable in this one's volume.
-    pub(crate) async fn after_kill(&self) -> Stage {
+    pub(crate) async fn after_kill(&self) -> TestServer {
         // Clients keep running. Holding the VDL makes the store retain every version that is durable now. Otherwise a page written
         // between reading the VDL and copying would be missing from the copy.
         self.store.hold_vdl(true);
         let after = self.store.crash();
         self.store.hold_vdl(false);
-        Stage::over(after).await
+        TestServer::over(after).await
     }
 
-    async fn over(store: Arc<MemoryStore>) -> Stage {
+    async fn over(store: Arc<MemoryStore>) -> TestServer {
         let database = Database::open(store.clone(), 32 << 20).await.expect("the volume opens");
         let server = Server::new(database.clone(), Limits::default()).expect("threads");
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let port = listener.local_addr().expect("an address").port();
         tokio::spawn(server.accept(listener));
-        Stage { database, store, port }
+        TestServer { database, store, port }
     }
 
     pub(crate) async fn connect(&self) -> Arc<Client> {
@@ -54,9 +54,9 @@ impl Stage {
     }
 }
 
-impl Place for Stage {
+impl ScriptTarget for TestServer {
     async fn connect(&self) -> Arc<Client> {
-        Stage::connect(self).await
+        TestServer::connect(self).await
     }
 
     async fn waiting(&self) -> usize {
@@ -65,7 +65,7 @@ impl Place for Stage {
 }
 
 /// A server on which scripts can run.
-pub(crate) trait Place {
+pub(crate) trait ScriptTarget {
     /// Opens a new session.
     async fn connect(&self) -> Arc<Client>;
 
@@ -79,7 +79,7 @@ struct Seat {
 }
 
 /// Runs a script at an isolation level and returns its results in the file's format.
-pub(crate) async fn play(place: &impl Place, script: &Script, level: &str) -> String {
+pub(crate) async fn play(place: &impl ScriptTarget, script: &Script, level: &str) -> String {
     let setup = place.connect().await;
     for sql in &script.setup {
         setup.batch_execute(sql).await.unwrap_or_else(|e| panic!("{sql}: {e}"));
@@ -127,7 +127,7 @@ async fn finished(seat: &mut Seat) -> Option<String> {
 }
 
 /// Waits until every running step has finished or is blocked by another session.
-async fn settle(place: &impl Place, seats: &mut BTreeMap<char, Seat>) {
+async fn settle(place: &impl ScriptTarget, seats: &mut BTreeMap<char, Seat>) {
     let settled = async {
         loop {
             let running = |seat: &&Seat| seat.pending.as_ref().is_some_and(|task| !task.is_finished());

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio_postgres::Client;
 
-use crate::player::{Place, play};
+use crate::player::{ScriptTarget, play};
 use crate::postgres_server::PostgresServer;
 use crate::script::Script;
 
@@ -24,14 +24,14 @@ impl Postgres {
     }
 
     /// Creates a database with the planner settings in `off` disabled.
-    pub(crate) async fn hall(&self, name: &str, off: &[&str]) -> Hall<'_> {
+    pub(crate) async fn create_database(&self, name: &str, off: &[&str]) -> ScriptDatabase<'_> {
         let watch = self.try_connect("postgres").await.expect("connected");
         watch.batch_execute(&format!("create database {name}")).await.expect("a database");
         for setting in off {
             let sql = format!("alter database {name} set {setting} = off");
             watch.batch_execute(&sql).await.expect("switched off");
         }
-        Hall { postgres: self, name: name.to_owned(), watch }
+        ScriptDatabase { postgres: self, name: name.to_owned(), watch }
     }
 
     async fn try_connect(&self, database: &str) -> Option<Client> {
@@ -44,13 +44,13 @@ impl Postgres {
 }
 
 /// A database for one script.
-pub(crate) struct Hall<'a> {
+pub(crate) struct ScriptDatabase<'a> {
     postgres: &'a Postgres,
     name: String,
     watch: Client,
 }
 
-impl Place for Hall<'_> {
+impl ScriptTarget for ScriptDatabase<'_> {
     async fn connect(&self) -> Arc<Client> {
         Arc::new(self.postgres.try_connect(&self.name).await.expect("connected"))
     }
@@ -66,7 +66,7 @@ impl Place for Hall<'_> {
     }
 }
 
-impl Hall<'_> {
+impl ScriptDatabase<'_> {
     async fn count(&self) -> usize {
         let sql = "select (select count(distinct pid) from pg_locks where not granted)
             + (select count(*) from pg_stat_activity where wait_event = 'SafeSnapshot')";
@@ -94,7 +94,7 @@ async fn postgresql_does_the_same() {
         let script = Script::parse(&text);
         for level in script.levels() {
             n += 1;
-            let hall = postgres.hall(&format!("script{n}"), &[]).await;
+            let hall = postgres.create_database(&format!("script{n}"), &[]).await;
             let came = plain(&play(&hall, &script, level).await);
             let written = plain(&text);
             if !written.contains(came.trim()) {

@@ -12,7 +12,7 @@
 
 use std::ops::Range;
 
-use crate::player::{Stage, play};
+use crate::player::{TestServer, play};
 use crate::postgres::{self, Postgres};
 use crate::script::Script;
 
@@ -221,11 +221,11 @@ async fn compare(kind: &Kind, name: &str) -> Option<String> {
     for seed in seeds() {
         let script = Script::parse(&schedule(kind, seed));
         let level = script.levels().next().expect("the seed's level").to_owned();
-        let ours = postgres::plain(&play(&Stage::open().await, &script, &level).await);
+        let ours = postgres::plain(&play(&TestServer::open().await, &script, &level).await);
         let mut theirs = String::new();
         for round in 0..ROUNDS {
             let hall = format!("{name}{seed}_{round}");
-            let hall = postgres.hall(&hall, &["enable_seqscan", "enable_bitmapscan"]).await;
+            let hall = postgres.create_database(&hall, &["enable_seqscan", "enable_bitmapscan"]).await;
             theirs = postgres::plain(&play(&hall, &script, &level).await);
             if ours == theirs {
                 if round > 0 {

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use crate::player::Stage;
+use crate::player::TestServer;
 
 /// Waits until no snapshot is in use. Background tasks take snapshots briefly from time to time.
-async fn let_go(stage: &Stage) -> bool {
+async fn let_go(stage: &TestServer) -> bool {
     for _ in 0..400 {
         if stage.database.txns.oldest_snapshot().is_none() {
             return true;
@@ -19,7 +19,7 @@ const TABLE: &str = "create table t (id int primary key, n int); insert into t v
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_idle_transaction_at_read_committed_holds_nothing_back() {
-    let stage = Stage::open().await;
+    let stage = TestServer::open().await;
     let client = stage.connect().await;
     client.batch_execute(TABLE).await.unwrap();
     for step in [
@@ -58,7 +58,7 @@ async fn an_idle_transaction_at_read_committed_holds_nothing_back() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn who_may_still_read_keeps_the_snapshot() {
-    let stage = Stage::open().await;
+    let stage = TestServer::open().await;
     let client = stage.connect().await;
     client.batch_execute(TABLE).await.unwrap();
     assert!(let_go(&stage).await);

@@ -8,7 +8,7 @@ use super::{
     TimeTz, TsQuery, TsVector, TypeClass, USECS_PER_DAY, array, coerce_length, decode_text, hstore, lsn,
     oids, range, record, sqlstate, text_of, tid,
 };
-use crate::xid::SeenIds;
+use crate::xid::PgSnapshot;
 
 const NUMERIC_NEGATIVE: u16 = 0x4000;
 const NUMERIC_NAN: u16 = 0xC000;
@@ -27,18 +27,20 @@ pub fn encode_binary(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
         Datum::Int2(n) => out.put_i16(*n),
         Datum::Int4(n) => out.put_i32(*n),
         Datum::Int8(n) if ty.oid == oids::TID => {
-            let (block, offset) = tid::parts(*n);
+            let (block, offset) = tid::to_block_and_offset(*n);
             out.put_u32(block);
             out.put_u16(offset);
         }
-        Datum::Int8(n) if matches!(ty.oid, oids::PG_LSN | oids::XID8) => out.put_u64(lsn::place(*n)),
+        Datum::Int8(n) if matches!(ty.oid, oids::PG_LSN | oids::XID8) => {
+            out.put_u64(lsn::lsn_from_stored(*n))
+        }
         Datum::Int8(n) => out.put_i64(*n),
         Datum::Oid(n) => out.put_u32(*n),
         Datum::Float4(f) => out.put_f32(*f),
         Datum::Float8(f) => out.put_f64(*f),
         Datum::Text(s) if ty.oid == oids::CHAR => out.put_u8(char_byte(s)),
         Datum::Text(s) if ty.oid == oids::HSTORE => hstore::encode(s, out),
-        Datum::Text(_) if ty.is_snapshot() => out.put_slice(&SeenIds::of(datum).encode()),
+        Datum::Text(_) if ty.is_snapshot() => out.put_slice(&PgSnapshot::of(datum).encode()),
         Datum::Text(s) => out.put_slice(s.as_bytes()),
         Datum::Enum(label) => out.put_slice(label.name.as_bytes()),
         Datum::Bytea(b) => out.put_slice(b),
@@ -198,17 +200,20 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &Formatting<'_>) -> SqlResult
         oids::CHAR => char_of_byte(fixed::<1>(bytes, ty)?[0]),
         oids::TID => {
             let [a, b, c, d, e, f] = fixed(bytes, ty)?;
-            Datum::Int8(tid::of(u32::from_be_bytes([a, b, c, d]), u16::from_be_bytes([e, f])))
+            Datum::Int8(tid::from_block_and_offset(
+                u32::from_be_bytes([a, b, c, d]),
+                u16::from_be_bytes([e, f]),
+            ))
         }
         oids::PG_LSN | oids::XID8 => lsn::lsn(u64::from_be_bytes(fixed(bytes, ty)?)),
-        _ if ty.is_snapshot() => Datum::text(SeenIds::decode(bytes, ty.name())?.to_string()),
+        _ if ty.is_snapshot() => Datum::text(PgSnapshot::decode(bytes, ty.name())?.to_string()),
         oids::UUID => Datum::Uuid(fixed(bytes, ty)?),
         oids::MACADDR => Datum::MacAddr(fixed(bytes, ty)?),
         oids::MACADDR8 => Datum::MacAddr8(fixed(bytes, ty)?),
         oids::INET | oids::CIDR => {
             let [family, bits, _is_cidr, len, address @ ..] = bytes else { return Err(bad(ty)) };
             let is_sound = usize::from(*len) == address.len() && FAMILIES.contains(family);
-            let inet = Inet::of(address, *bits).filter(|_| is_sound).ok_or_else(|| bad(ty))?;
+            let inet = Inet::from_bytes(address, *bits).filter(|_| is_sound).ok_or_else(|| bad(ty))?;
             if ty.oid == oids::CIDR && inet.network() != inet {
                 let error = SqlError::new(sqlstate::INVALID_BINARY, "invalid external \"cidr\" value");
                 return Err(error.detail("Value has bits set to right of mask."));

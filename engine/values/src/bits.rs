@@ -33,7 +33,7 @@ impl Bits {
     }
 
     /// Collects booleans into a bit string.
-    pub(crate) fn of(bits: impl IntoIterator<Item = bool>) -> Bits {
+    pub(crate) fn from_bools(bits: impl IntoIterator<Item = bool>) -> Bits {
         let (mut bytes, mut len) = (Vec::new(), 0u32);
         for bit in bits {
             if len.is_multiple_of(8) {
@@ -61,7 +61,7 @@ impl Bits {
         let wrong = text.chars().find(|c| !matches!(c, '0' | '1'));
         match wrong {
             Some(c) => Err(not_a_digit(c, "binary")),
-            None => Ok(Bits::of(text.bytes().map(|b| b == b'1'))),
+            None => Ok(Bits::from_bools(text.bytes().map(|b| b == b'1'))),
         }
     }
 
@@ -72,7 +72,7 @@ impl Bits {
             let digit = c.to_digit(16).ok_or_else(|| not_a_digit(c, "hexadecimal"))?;
             bits.extend((0..4).map(|n| digit & (8 >> n) != 0));
         }
-        Ok(Bits::of(bits))
+        Ok(Bits::from_bools(bits))
     }
 
     /// The number of bits.
@@ -100,14 +100,14 @@ impl Bits {
 
     /// Coerces the value to the declared length of `ty`, and returns `None` if no change is needed. `bit(n)` requires exactly n
     /// bits and `varbit(n)` at most n. An explicit cast truncates or pads with zeros instead of failing.
-    pub(crate) fn fit(&self, ty: SqlType, explicit: bool) -> SqlResult<Option<Bits>> {
+    pub(crate) fn coerce_to_length(&self, ty: SqlType, explicit: bool) -> SqlResult<Option<Bits>> {
         let Some(wanted) = ty.bits() else { return Ok(None) };
         let exact = ty.oid == oids::BIT;
         if self.len == wanted || (!exact && self.len < wanted) {
             return Ok(None);
         }
         if explicit {
-            return Ok(Some(Bits::of((0..wanted).map(|n| self.get(n)))));
+            return Ok(Some(Bits::from_bools((0..wanted).map(|n| self.get(n)))));
         }
         Err(match exact {
             true => {
@@ -122,8 +122,8 @@ impl Bits {
     }
 
     /// Returns the lowest `len` bits of an integer.
-    pub(crate) fn of_integer(n: i64, len: u32) -> Bits {
-        Bits::of((0..len).rev().map(|bit| n >> bit.min(63) & 1 != 0))
+    pub(crate) fn from_integer(n: i64, len: u32) -> Bits {
+        Bits::from_bools((0..len).rev().map(|bit| n >> bit.min(63) & 1 != 0))
     }
 
     /// Converts the bits to an integer. Returns `None` if there are more than `width` bits.
@@ -155,10 +155,10 @@ mod tests {
         assert_eq!(Bits::parse("102").unwrap_err().message, "\"2\" is not a valid binary digit");
         let three = Bits::parse("101").unwrap();
         let bit = |typmod| SqlType { typmod, ..SqlType::BIT };
-        assert_eq!(three.fit(bit(5), true).unwrap().unwrap().to_string(), "10100");
-        assert_eq!(three.fit(bit(5), false).unwrap_err().sqlstate, "22026");
-        assert_eq!(three.fit(SqlType { typmod: 5, ..SqlType::VARBIT }, false), Ok(None));
-        assert_eq!(Bits::of_integer(-2, 40).to_string(), format!("{}0", "1".repeat(39)));
+        assert_eq!(three.coerce_to_length(bit(5), true).unwrap().unwrap().to_string(), "10100");
+        assert_eq!(three.coerce_to_length(bit(5), false).unwrap_err().sqlstate, "22026");
+        assert_eq!(three.coerce_to_length(SqlType { typmod: 5, ..SqlType::VARBIT }, false), Ok(None));
+        assert_eq!(Bits::from_integer(-2, 40).to_string(), format!("{}0", "1".repeat(39)));
         assert_eq!(Bits::new(3, vec![0xff]).unwrap().to_string(), "111");
         assert_eq!(Bits::new(9, vec![0xff]), None);
     }

@@ -1,6 +1,6 @@
 //! Built-in casts (`pg_cast`): which casts exist, in which context each applies, and how values are converted.
 
-use crate::datetime::convert;
+use crate::datetime::cast_datetime;
 use crate::json::Json;
 use crate::operators::checked_float4;
 use crate::text::{char_byte, char_of_byte};
@@ -141,7 +141,7 @@ pub fn cast(
         }
         // An xid is the lower 32 bits of an xid8.
         (Datum::Int8(n), oids::XID) if from.oid == oids::XID8 => Datum::Oid(xid::number(*n) as u32),
-        (Datum::Array(array), oids::HSTORE) => return hstore::of_array(array),
+        (Datum::Array(array), oids::HSTORE) => return hstore::from_text_array(array),
         (Datum::Text(s), oids::JSON | oids::JSONB) if from.oid == oids::HSTORE => {
             return decode_text(&hstore::json(&hstore::parse(s)?, false), to, f);
         }
@@ -162,8 +162,8 @@ pub fn cast(
         (Datum::Inet(inet), oids::CIDR) => Datum::Inet(inet.network()),
         // Like text(inet), the cast always includes the netmask length.
         (Datum::Inet(_), _) if to.is_string() => Datum::text(text_of(value, SqlType::CIDR, f)),
-        (Datum::MacAddr(address), oids::MACADDR8) => Datum::MacAddr8(network::to_eight(*address)),
-        (Datum::MacAddr8(address), oids::MACADDR) => Datum::MacAddr(network::from_eight(*address)?),
+        (Datum::MacAddr(address), oids::MACADDR8) => Datum::MacAddr8(network::macaddr_to_macaddr8(*address)),
+        (Datum::MacAddr8(address), oids::MACADDR) => Datum::MacAddr(network::macaddr8_to_macaddr(*address)?),
         (Datum::Range(range), _) if to.multirange_element().is_some() => {
             Datum::Multirange(Multirange::new(range.element, vec![(**range).clone()]).into())
         }
@@ -174,7 +174,7 @@ pub fn cast(
         (Datum::Bool(b), _) if to.is_string() => Datum::text(if *b { "true" } else { "false" }),
         (_, _) if to.is_string() => Datum::text(text_of(value, from, f)),
         (_, _) if matches!(to.class(), TypeClass::DateTime | TypeClass::Timespan) => {
-            convert(value, to, f.timezone())?
+            cast_datetime(value, to, f.timezone())?
         }
         (same, _) => same.clone(),
     };
@@ -233,7 +233,7 @@ fn from_integer(n: i64, to: SqlType) -> SqlResult<Datum> {
         oids::NUMERIC => numeric(Numeric::from(n), to)?,
         oids::BOOL => Datum::Bool(n != 0),
         oids::MONEY => Datum::Money(n.checked_mul(100).ok_or_else(|| SqlError::out_of_range("bigint"))?),
-        oids::BIT => Datum::bits(Bits::of_integer(n, to.bits().unwrap_or(1))),
+        oids::BIT => Datum::bits(Bits::from_integer(n, to.bits().unwrap_or(1))),
         _ if to.is_oid() => match (u32::try_from(n), i32::try_from(n)) {
             (Ok(oid), _) => Datum::Oid(oid),
             // A negative int4 is reinterpreted as unsigned, as in PostgreSQL.

@@ -10,7 +10,7 @@ use crate::{SqlError, SqlResult, sqlstate};
 /// The base-64 alphabet of crypt hashes and salts.
 const DIGITS: &[u8; 64] = b"./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-const OF_BLOWFISH: GeneralPurpose = GeneralPurpose::new(
+const BCRYPT_BASE64: GeneralPurpose = GeneralPurpose::new(
     &BCRYPT,
     GeneralPurposeConfig::new()
         .with_encode_padding(false)
@@ -32,14 +32,14 @@ fn invalid(message: &str) -> SqlError {
 pub fn crypt(password: &str, salt: &str) -> SqlResult<String> {
     if let Some(rest) = salt.strip_prefix("$1$") {
         let salt = rest.split('$').next().unwrap_or_default();
-        return Ok(of_md5(password.as_bytes(), &salt.as_bytes()[..salt.len().min(8)]));
+        return Ok(md5_crypt(password.as_bytes(), &salt.as_bytes()[..salt.len().min(8)]));
     }
     let Some(rest) = salt.strip_prefix("$2a$").or_else(|| salt.strip_prefix("$2x$")) else {
         return Err(SqlError::unsupported("crypt with a salt type other than bf or md5"));
     };
     let read = || {
         let (cost, rest) = rest.split_once('$')?;
-        let salt = OF_BLOWFISH.decode(rest.get(..22)?).ok()?;
+        let salt = BCRYPT_BASE64.decode(rest.get(..22)?).ok()?;
         Some((cost.parse::<u32>().ok()?, salt.try_into().ok()?))
     };
     let (cost, salt): (u32, [u8; 16]) = read().ok_or_else(|| invalid("invalid salt"))?;
@@ -66,7 +66,7 @@ pub fn salt(kind: &str, rounds: Option<i64>, random: &[u8; 16]) -> SqlResult<Str
             let cost = rounds.filter(|rounds| *rounds != 0).unwrap_or(6);
             let cost = u32::try_from(cost).unwrap_or(0);
             check_cost(cost)?;
-            Ok(format!("$2a${cost:02}${}", OF_BLOWFISH.encode(random)))
+            Ok(format!("$2a${cost:02}${}", BCRYPT_BASE64.encode(random)))
         }
         "md5" if matches!(rounds, None | Some(0 | 1000)) => {
             let digits = random[..8].iter().map(|byte| char::from(DIGITS[usize::from(byte & 63)]));
@@ -79,7 +79,7 @@ pub fn salt(kind: &str, rounds: Option<i64>, random: &[u8; 16]) -> SqlResult<Str
 }
 
 /// Computes Poul-Henning Kamp's MD5 crypt: 1,000 rounds over the password, the salt and the previous hash.
-fn of_md5(password: &[u8], salt: &[u8]) -> String {
+fn md5_crypt(password: &[u8], salt: &[u8]) -> String {
     let mut inner = Md5::new();
     [password, salt, password].into_iter().for_each(|part| inner.update(part));
     let inner = inner.finalize();

@@ -40,7 +40,7 @@ impl std::fmt::Debug for EnumLabel {
 
 /// The labels, by OID, of every version of a type since startup. A plan that predates a label can still encounter it when it reads
 /// the newest version of a row.
-type Known = RwLock<BTreeMap<u32, Arc<EnumLabel>>>;
+type LabelsByOid = RwLock<BTreeMap<u32, Arc<EnumLabel>>>;
 
 /// One version of the definition of an enum type.
 #[derive(Debug, Clone)]
@@ -49,7 +49,7 @@ pub struct EnumType {
     name: Arc<str>,
     /// The labels in sort order.
     labels: Vec<Arc<EnumLabel>>,
-    known: Arc<Known>,
+    known: Arc<LabelsByOid>,
 }
 
 impl EnumType {

@@ -140,7 +140,7 @@ pub struct PartitionMember {
 
 /// One granted privilege from an ACL item, as `aclexplode` reports it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct RightGiven {
+pub struct GrantedPrivilege {
     /// The OID of the grantor.
     pub by: u32,
     /// The OID of the grantee, or 0 for PUBLIC.
@@ -170,7 +170,7 @@ pub trait TypeCatalog: Sync {
     }
 
     /// Expands an ACL item such as `anna=r/postgres` into its privileges.
-    fn rights_given(&self, item: &str) -> SqlResult<Vec<RightGiven>> {
+    fn rights_given(&self, item: &str) -> SqlResult<Vec<GrantedPrivilege>> {
         let message = format!("ACL items cannot be resolved in this context: \"{item}\"");
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
     }
@@ -257,12 +257,12 @@ pub struct Formatting<'a> {
     pub began: Option<i64>,
 }
 
-static PLAIN: LazyLock<Styles> = LazyLock::new(Styles::default);
+static DEFAULT_STYLES: LazyLock<Styles> = LazyLock::new(Styles::default);
 
 impl Default for Formatting<'static> {
     /// Uses PostgreSQL's default settings and only built-in types.
     fn default() -> Formatting<'static> {
-        Formatting::of(&PLAIN)
+        Formatting::of(&DEFAULT_STYLES)
     }
 }
 

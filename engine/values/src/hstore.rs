@@ -3,14 +3,14 @@
 
 use bytes::{BufMut, BytesMut};
 
-use crate::json::{check, quote};
+use crate::json::{quote, validate_json};
 use crate::{Array, Datum, SqlError, SqlResult, sqlstate};
 
 /// The key-value pairs of an hstore. A value of `None` is NULL.
 pub type Pairs = Vec<(String, Option<String>)>;
 
 /// Sorts pairs into canonical order and removes duplicate keys, keeping the first of each.
-pub fn of_pairs(mut pairs: Pairs) -> Pairs {
+pub fn normalize_pairs(mut pairs: Pairs) -> Pairs {
     pairs.sort_by(|(a, _), (b, _)| (a.len(), a).cmp(&(b.len(), b)));
     pairs.dedup_by(|(a, _), (b, _)| a == b);
     pairs
@@ -32,7 +32,7 @@ pub(crate) fn json(pairs: &Pairs, is_loose: bool) -> String {
     let is_number = |text: &str| {
         text.starts_with(|c: char| c == '-' || c.is_ascii_digit())
             && text.ends_with(|c: char| c.is_ascii_digit())
-            && check(text).is_ok()
+            && validate_json(text).is_ok()
     };
     let mut out = String::from("{");
     for (n, (name, value)) in pairs.iter().enumerate() {
@@ -51,20 +51,20 @@ pub(crate) fn json(pairs: &Pairs, is_loose: bool) -> String {
 }
 
 /// Builds a key-value pair from two text datums. A NULL key raises 22004.
-pub(crate) fn paired(name: &Datum, value: &Datum) -> SqlResult<(String, Option<String>)> {
+pub(crate) fn key_value_pair(name: &Datum, value: &Datum) -> SqlResult<(String, Option<String>)> {
     let null = || SqlError::new(sqlstate::NULL_NOT_ALLOWED, "null value not allowed for hstore key");
     Ok((name.as_str().ok_or_else(null)?.to_owned(), value.as_str().map(str::to_owned)))
 }
 
 /// Builds an hstore from an array of alternating keys and values, or from a two-column array.
-pub(crate) fn of_array(array: &Array) -> SqlResult<Datum> {
+pub(crate) fn from_text_array(array: &Array) -> SqlResult<Datum> {
     let wrong = match &array.dims[..] {
         [one] if one.len % 2 != 0 => "array must have even number of elements",
         [_, columns] if columns.len != 2 => "array must have two columns",
         [_, _, _, ..] => "wrong number of array subscripts",
         _ => {
-            let pairs = array.items.as_chunks().0.iter().map(|[name, value]| paired(name, value));
-            return Ok(Datum::text(text(&of_pairs(pairs.collect::<SqlResult<_>>()?))));
+            let pairs = array.items.as_chunks().0.iter().map(|[name, value]| key_value_pair(name, value));
+            return Ok(Datum::text(text(&normalize_pairs(pairs.collect::<SqlResult<_>>()?))));
         }
     };
     Err(SqlError::new(sqlstate::ARRAY_SUBSCRIPT_ERROR, wrong))
@@ -88,7 +88,7 @@ pub fn parse(text: &str) -> SqlResult<Pairs> {
             rest = rest.strip_prefix(',').ok_or_else(bad)?.trim_ascii_start();
         }
     }
-    Ok(of_pairs(pairs))
+    Ok(normalize_pairs(pairs))
 }
 
 /// Parses one key or value. Returns its text, whether it was quoted, and the remaining input.
@@ -150,7 +150,7 @@ pub fn decode(mut bytes: &[u8]) -> Option<String> {
         let name = next(&mut bytes)??;
         pairs.push((name, next(&mut bytes)?));
     }
-    bytes.is_empty().then(|| text(&of_pairs(pairs)))
+    bytes.is_empty().then(|| text(&normalize_pairs(pairs)))
 }
 
 #[cfg(test)]

@@ -63,7 +63,7 @@ fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
             out.extend_from_slice(&(time.west as u32 ^ 1 << 31).to_be_bytes());
         }
         Datum::Interval(interval) => {
-            out.extend_from_slice(&(interval.span() as u128 ^ 1 << 127).to_be_bytes());
+            out.extend_from_slice(&(interval.total_micros() as u128 ^ 1 << 127).to_be_bytes());
         }
         Datum::Bits(bits) => {
             encode_bytes(bits.bytes(), out);

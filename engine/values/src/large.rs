@@ -12,7 +12,7 @@
 use std::ops::Range;
 
 /// The size in bytes of the pointer that a row holds for each out-of-line value.
-pub const PLACE: usize = 18;
+pub const POINTER_BYTES: usize = 18;
 
 /// The maximum size of a column value in bytes, as in PostgreSQL.
 pub const MAX_VALUE: usize = (1 << 30) - 1;
@@ -30,7 +30,7 @@ pub struct LargeRef {
 
 /// The location of a large column's value.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Place {
+pub enum LargeValueLocation {
     /// The value is stored out of line, in the table's B+tree.
     Elsewhere(LargeRef),
     /// The value was fetched and appended to the row, at this byte range.
@@ -44,14 +44,14 @@ fn take<const N: usize>(bytes: &[u8], at: usize) -> Option<[u8; N]> {
 /// Returns the offset of the row's pointer array, or `None` if the bytes are too short to hold one.
 fn places_at(row: &[u8]) -> Option<usize> {
     let count = usize::from(u16::from_le_bytes(*row.last_chunk()?));
-    row.len().checked_sub(2 + count * PLACE)
+    row.len().checked_sub(2 + count * POINTER_BYTES)
 }
 
 /// Returns the large columns of a row that has some, with their locations, in column order. Returns `None` if the row is corrupt.
 #[must_use]
-pub fn places(row: &[u8]) -> Option<Vec<(usize, Place)>> {
+pub fn large_columns(row: &[u8]) -> Option<Vec<(usize, LargeValueLocation)>> {
     let start = places_at(row)?;
-    let entries = row[start..row.len() - 2].chunks_exact(PLACE);
+    let entries = row[start..row.len() - 2].chunks_exact(POINTER_BYTES);
     entries
         .map(|entry| {
             let column = usize::from(u16::from_le_bytes(take(entry, 0)?));
@@ -59,10 +59,10 @@ pub fn places(row: &[u8]) -> Option<Vec<(usize, Place)>> {
             let number = u32::from_le_bytes(take(entry, 6)?);
             let writer = u64::from_le_bytes(take(entry, 10)?);
             if writer != 0 {
-                return Some((column, Place::Elsewhere(LargeRef { writer, number, len })));
+                return Some((column, LargeValueLocation::Elsewhere(LargeRef { writer, number, len })));
             }
             let end = (number as usize).checked_add(len as usize).filter(|end| *end <= start)?;
-            Some((column, Place::Here(number as usize..end)))
+            Some((column, LargeValueLocation::Here(number as usize..end)))
         })
         .collect()
 }
@@ -71,14 +71,14 @@ pub fn places(row: &[u8]) -> Option<Vec<(usize, Place)>> {
 #[must_use]
 pub fn refs(row: &[u8]) -> Option<Vec<LargeRef>> {
     let elsewhere = |(_, place)| match place {
-        Place::Elsewhere(at) => Some(at),
-        Place::Here(_) => None,
+        LargeValueLocation::Elsewhere(at) => Some(at),
+        LargeValueLocation::Here(_) => None,
     };
-    Some(places(row)?.into_iter().filter_map(elsewhere).collect())
+    Some(large_columns(row)?.into_iter().filter_map(elsewhere).collect())
 }
 
 /// Appends the pointer array and its count. `places` must be in column order.
-pub(super) fn put_places(places: &[(usize, LargeRef)], out: &mut Vec<u8>) {
+pub(super) fn put_pointers(places: &[(usize, LargeRef)], out: &mut Vec<u8>) {
     for (column, at) in places {
         put_place(*column, at.writer, at.number, at.len, out);
     }
@@ -93,26 +93,26 @@ fn put_place(column: usize, writer: u64, number: u32, len: u32, out: &mut Vec<u8
 }
 
 /// A builder that appends fetched out-of-line values to a row.
-pub struct Filling {
+pub struct LargeValueInliner {
     bytes: Vec<u8>,
-    places: Vec<(usize, Place)>,
+    places: Vec<(usize, LargeValueLocation)>,
 }
 
-impl Filling {
+impl LargeValueInliner {
     /// Starts from a row that has large columns. Returns `None` if the row is corrupt.
     #[must_use]
-    pub fn new(row: &[u8]) -> Option<Filling> {
-        let places = places(row)?;
+    pub fn new(row: &[u8]) -> Option<LargeValueInliner> {
+        let places = large_columns(row)?;
         let bytes = row[..places_at(row)?].to_vec();
-        Some(Filling { bytes, places })
+        Some(LargeValueInliner { bytes, places })
     }
 
     /// Returns the columns whose values have not been fetched yet.
     #[must_use]
     pub fn missing(&self) -> Vec<(usize, LargeRef)> {
-        let elsewhere = |(column, place): &(usize, Place)| match place {
-            Place::Elsewhere(at) => Some((*column, *at)),
-            Place::Here(_) => None,
+        let elsewhere = |(column, place): &(usize, LargeValueLocation)| match place {
+            LargeValueLocation::Elsewhere(at) => Some((*column, *at)),
+            LargeValueLocation::Here(_) => None,
         };
         self.places.iter().filter_map(elsewhere).collect()
     }
@@ -125,7 +125,7 @@ impl Filling {
     /// Records that the bytes from `start` to the end of the buffer are the value of `column`.
     pub fn filled(&mut self, column: usize, start: usize) {
         if let Some((_, place)) = self.places.iter_mut().find(|(c, _)| *c == column) {
-            *place = Place::Here(start..self.bytes.len());
+            *place = LargeValueLocation::Here(start..self.bytes.len());
         }
     }
 
@@ -134,8 +134,10 @@ impl Filling {
     pub fn finish(mut self) -> Vec<u8> {
         for (column, place) in &self.places {
             match place {
-                Place::Elsewhere(at) => put_place(*column, at.writer, at.number, at.len, &mut self.bytes),
-                Place::Here(range) => {
+                LargeValueLocation::Elsewhere(at) => {
+                    put_place(*column, at.writer, at.number, at.len, &mut self.bytes)
+                }
+                LargeValueLocation::Here(range) => {
                     put_place(*column, 0, range.start as u32, range.len() as u32, &mut self.bytes)
                 }
             }
@@ -157,18 +159,21 @@ mod tests {
     fn a_value_is_put_behind_its_row() {
         let mut row = b"row".to_vec();
         let other = LargeRef { number: 4, ..AT };
-        put_places(&[(2, AT), (7, other)], &mut row);
-        assert_eq!(row.len(), 3 + 2 * PLACE + 2);
+        put_pointers(&[(2, AT), (7, other)], &mut row);
+        assert_eq!(row.len(), 3 + 2 * POINTER_BYTES + 2);
         assert_eq!(refs(&row).unwrap(), [AT, other]);
-        let mut filling = Filling::new(&row).unwrap();
+        let mut filling = LargeValueInliner::new(&row).unwrap();
         assert_eq!(filling.missing(), [(2, AT), (7, other)]);
         let start = filling.bytes().len();
         filling.bytes().extend_from_slice(b"text");
         filling.filled(7, start);
         let row = filling.finish();
-        assert_eq!(places(&row).unwrap(), [(2, Place::Elsewhere(AT)), (7, Place::Here(3..7))]);
+        assert_eq!(
+            large_columns(&row).unwrap(),
+            [(2, LargeValueLocation::Elsewhere(AT)), (7, LargeValueLocation::Here(3..7))]
+        );
         assert_eq!(&row[3..7], b"text");
-        let again = Filling::new(&row).unwrap();
+        let again = LargeValueInliner::new(&row).unwrap();
         assert_eq!(again.missing(), [(2, AT)]);
         assert_eq!(again.finish(), row);
     }
@@ -176,14 +181,14 @@ mod tests {
     proptest! {
         #[test]
         fn any_bytes_are_read_without_panic(bytes: Vec<u8>) {
-            if let Some(places) = places(&bytes) {
+            if let Some(places) = large_columns(&bytes) {
                 for (_, place) in places {
-                    if let Place::Here(range) = place {
+                    if let LargeValueLocation::Here(range) = place {
                         prop_assert!(bytes.get(range).is_some());
                     }
                 }
             }
-            if let Some(filling) = Filling::new(&bytes) {
+            if let Some(filling) = LargeValueInliner::new(&bytes) {
                 prop_assert!(refs(&filling.finish()).is_some());
             }
         }

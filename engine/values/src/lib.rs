@@ -81,7 +81,7 @@ pub use datum::Datum;
 pub use enumeration::{EnumLabel, EnumType};
 pub use error::{SqlError, SqlResult};
 pub use formatting::{
-    DateOrder, DateStyle, Formatting, IntervalStyle, NoCatalog, PartitionMember, RightGiven, Styles,
+    DateOrder, DateStyle, Formatting, GrantedPrivilege, IntervalStyle, NoCatalog, PartitionMember, Styles,
     TypeCatalog, UserTypes,
 };
 pub use geometry::Shape;

@@ -13,13 +13,13 @@ pub fn lsn(place: u64) -> Datum {
 
 /// Recovers the LSN from the integer held in its datum.
 #[must_use]
-pub fn place(value: i64) -> u64 {
+pub fn lsn_from_stored(value: i64) -> u64 {
     value.cast_unsigned() ^ SIGN
 }
 
 /// Formats an LSN as PostgreSQL does, such as `1/9A5B3C0`.
 pub(crate) fn text(value: i64) -> String {
-    let place = place(value);
+    let place = lsn_from_stored(value);
     format!("{:X}/{:X}", place >> 32, place & 0xffff_ffff)
 }
 

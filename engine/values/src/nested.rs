@@ -13,14 +13,14 @@
 use std::sync::Arc;
 
 use crate::array::Dimension;
-use crate::row::{damaged, get_fixed, get_var, head, put_fixed, put_var};
+use crate::row::{corrupt_row_error, get_fixed, get_var, head, put_fixed, put_var};
 use crate::{Array, Bound, Datum, Multirange, Range, SqlResult, SqlType, TypeCatalog, UserTypes};
 
 const NULL: u32 = u32::MAX;
 
 /// Estimates the stored size of a value in bytes.
-pub(crate) fn size(datum: &Datum) -> usize {
-    let all = |values: &[Datum]| values.iter().map(|value| 20 + size(value)).sum::<usize>();
+pub(crate) fn estimated_stored_size(datum: &Datum) -> usize {
+    let all = |values: &[Datum]| values.iter().map(|value| 20 + estimated_stored_size(value)).sum::<usize>();
     match datum {
         Datum::Array(array) => 1 + 8 * array.dims.len() + all(&array.items),
         Datum::Record(record) => 2 + all(&record.values),
@@ -32,11 +32,11 @@ pub(crate) fn size(datum: &Datum) -> usize {
 
 fn range_size(range: &Range) -> usize {
     let bounds = range.bounds.iter().flat_map(|(lower, upper)| [&lower.value, &upper.value]);
-    1 + bounds.map(|value| 20 + value.as_ref().map_or(0, size)).sum::<usize>()
+    1 + bounds.map(|value| 20 + value.as_ref().map_or(0, estimated_stored_size)).sum::<usize>()
 }
 
 /// Appends an array, a composite value, a range or a multirange in storage format.
-pub(crate) fn put(datum: &Datum, out: &mut Vec<u8>) {
+pub(crate) fn encode_nested(datum: &Datum, out: &mut Vec<u8>) {
     match datum {
         Datum::Array(array) => {
             out.push(array.dims.len() as u8);
@@ -78,16 +78,16 @@ fn put_range(range: &Range, out: &mut Vec<u8>) {
 }
 
 /// Decodes a stored range or multirange of type `ty`.
-pub(crate) fn get_range(bytes: &[u8], ty: SqlType) -> SqlResult<Datum> {
+pub(crate) fn decode_stored_range(bytes: &[u8], ty: SqlType) -> SqlResult<Datum> {
     let types = UserTypes::default();
     if let Some(element) = ty.range_element() {
         return Rest { bytes, user_types: &types }.range(element).map(|range| Datum::Range(range.into()));
     }
-    let element = ty.multirange_element().ok_or_else(damaged)?;
+    let element = ty.multirange_element().ok_or_else(corrupt_row_error)?;
     let (mut rest, mut ranges) = (bytes, Vec::new());
     while !rest.is_empty() {
         let len = u32::from_le_bytes(head(rest)?) as usize;
-        let (range, others) = rest[4..].split_at_checked(len).ok_or_else(damaged)?;
+        let (range, others) = rest[4..].split_at_checked(len).ok_or_else(corrupt_row_error)?;
         ranges.push(Rest { bytes: range, user_types: &types }.range(element)?);
         rest = others;
     }
@@ -111,7 +111,7 @@ fn put_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
 }
 
 /// Decodes a stored array or composite value of type `ty`.
-pub(crate) fn get(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
+pub(crate) fn decode_nested(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
     let mut rest = Rest { bytes, user_types };
     let Some(element) = ty.element() else { return rest.row(ty) };
     let count = usize::from(rest.take::<1>()?[0]);
@@ -126,7 +126,7 @@ pub(crate) fn get(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResul
     while !rest.bytes.is_empty() {
         items.push(rest.value(element)?);
     }
-    Array::with_dims(element, dims, items).map(Datum::array).map_err(|_| damaged())
+    Array::with_dims(element, dims, items).map(Datum::array).map_err(|_| corrupt_row_error())
 }
 
 struct Rest<'a> {
@@ -146,7 +146,7 @@ impl Rest<'_> {
         if len == NULL {
             return Ok(Datum::Null);
         }
-        let (bytes, rest) = self.bytes.split_at_checked(len as usize).ok_or_else(damaged)?;
+        let (bytes, rest) = self.bytes.split_at_checked(len as usize).ok_or_else(corrupt_row_error)?;
         self.bytes = rest;
         if ty.is_fixed() {
             get_fixed(bytes, ty, self.user_types)
@@ -162,11 +162,11 @@ impl Rest<'_> {
         }
         let lower = Bound::lower(self.value(element)?, flags & HAS_LOWER != 0);
         let upper = Bound::upper(self.value(element)?, flags & HAS_UPPER != 0);
-        Range::new(element, lower, upper).map_err(|_| damaged())
+        Range::new(element, lower, upper).map_err(|_| corrupt_row_error())
     }
 
     fn row(&mut self, ty: SqlType) -> SqlResult<Datum> {
-        let shape = self.user_types.row_shape(ty.oid).ok_or_else(damaged)?;
+        let shape = self.user_types.row_shape(ty.oid).ok_or_else(corrupt_row_error)?;
         let count = usize::from(u16::from_le_bytes(self.take()?));
         let mut values = Vec::with_capacity(shape.fields.len());
         for field in shape.fields.iter().take(count) {
@@ -206,11 +206,11 @@ mod tests {
         let text = r#"{"(1.50,\"{ok,NULL}\",7)",NULL,"(,{},)"}"#;
         let value = decode_text(text, rows, &f).unwrap();
         let mut bytes = Vec::new();
-        put(&value, &mut bytes);
-        assert_eq!(get(&bytes, rows, &types).unwrap(), value);
+        encode_nested(&value, &mut bytes);
+        assert_eq!(decode_nested(&bytes, rows, &types).unwrap(), value);
         let renamed = UserTypes::new(vec![Arc::new(mood.with("mood", vec![label("fine")]))], vec![shape]);
         let f = Formatting { catalog: &renamed, ..Formatting::default() };
-        let now = text_of(&get(&bytes, rows, &renamed).unwrap(), rows, &f);
+        let now = text_of(&decode_nested(&bytes, rows, &renamed).unwrap(), rows, &f);
         assert_eq!(now, text.replace("ok", "fine"));
     }
 }

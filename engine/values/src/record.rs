@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::{BufMut, BytesMut};
 
-use crate::array::{compare_or_null, put_field};
+use crate::array::{compare_or_null, put_length_prefixed};
 use crate::binary::Reader;
 use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_binary, decode_text, sqlstate, text_of};
 
@@ -181,7 +181,7 @@ pub(crate) fn encode(record: &Record, out: &mut BytesMut) {
     out.put_i32(record.values.len() as i32);
     for (value, field) in record.values.iter().zip(&record.shape.fields) {
         out.put_u32(field.ty.oid);
-        put_field(value, field.ty, out);
+        put_length_prefixed(value, field.ty, out);
     }
 }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use bytes::BytesMut;
 use sextant_layout::row::{FLAGS, LARGE, RowOffsets, Slot, WIDE, end_size, header, is_null, null_bit};
 
-use super::large::{self, PLACE, Place};
+use super::large::{self, LargeValueLocation, POINTER_BYTES};
 use super::{
     Datum, Formatting, Inet, Interval, JsonPath, Jsonb, SqlError, SqlResult, SqlType, TimeTz, TypeClass,
     UserTypes, decode_binary, encode_binary, nested, oids, text::pad_stored, trim_blanks,
@@ -105,19 +105,22 @@ impl RowLayout {
     pub fn too_large(&self, row: &[Datum], limit: usize) -> Vec<usize> {
         let sizes = || row.iter().zip(&self.types).map(|(datum, ty)| var_size(datum, *ty));
         let mut total = 2 + self.places.ends + 4 * self.places.vars + sizes().sum::<usize>();
-        total += PLACE * row.iter().filter(|datum| matches!(datum, Datum::Large(_))).count();
+        total += POINTER_BYTES * row.iter().filter(|datum| matches!(datum, Datum::Large(_))).count();
         if total <= limit {
             return Vec::new();
         }
-        let mut longest: Vec<(usize, usize)> =
-            sizes().enumerate().map(|(n, size)| (size, n)).filter(|(size, _)| *size > PLACE).collect();
+        let mut longest: Vec<(usize, usize)> = sizes()
+            .enumerate()
+            .map(|(n, size)| (size, n))
+            .filter(|(size, _)| *size > POINTER_BYTES)
+            .collect();
         longest.sort_unstable_by_key(|(size, n)| (Reverse(*size), *n));
         let mut moved = Vec::new();
         for (size, n) in longest {
             if total <= limit {
                 break;
             }
-            total -= size - PLACE;
+            total -= size - POINTER_BYTES;
             moved.push(n);
         }
         moved
@@ -182,7 +185,7 @@ impl RowLayout {
         }
         if !large.is_empty() {
             flags |= LARGE;
-            large::put_places(&large, out);
+            large::put_pointers(&large, out);
         }
         out[start..start + 2].copy_from_slice(&flags.to_le_bytes());
         Ok(())
@@ -199,7 +202,7 @@ impl RowLayout {
         let older = (count < self.types.len()).then(|| offsets_of(&self.types[..count]));
         let large = match flags & LARGE {
             0 => Vec::new(),
-            _ => large::places(bytes).ok_or_else(damaged)?,
+            _ => large::large_columns(bytes).ok_or_else(corrupt_row_error)?,
         };
         Ok(RowReader { layout: self, bytes, older, wide: flags & WIDE != 0, large })
     }
@@ -226,10 +229,10 @@ pub struct RowReader<'a> {
     bytes: &'a [u8],
     older: Option<RowOffsets>,
     wide: bool,
-    large: Vec<(usize, Place)>,
+    large: Vec<(usize, LargeValueLocation)>,
 }
 
-pub(crate) fn damaged() -> SqlError {
+pub(crate) fn corrupt_row_error() -> SqlError {
     SqlError::corrupt("row contents do not match its column layout")
 }
 
@@ -238,23 +241,25 @@ impl RowReader<'_> {
     pub fn get(&self, n: usize) -> SqlResult<Datum> {
         let places = self.older.as_ref().unwrap_or(&self.layout.places);
         let Some(slot) = places.slots.get(n) else {
-            return self.layout.missing.get(n).cloned().ok_or_else(damaged);
+            return self.layout.missing.get(n).cloned().ok_or_else(corrupt_row_error);
         };
-        if is_null(self.bytes, n).ok_or_else(damaged)? {
+        if is_null(self.bytes, n).ok_or_else(corrupt_row_error)? {
             return Ok(Datum::Null);
         }
         let (ty, user_types) = (self.layout.types[n], &*self.layout.user_types);
         match *slot {
-            Slot::Fixed { at, .. } => get_fixed(self.bytes.get(at..).ok_or_else(damaged)?, ty, user_types),
+            Slot::Fixed { at, .. } => {
+                get_fixed(self.bytes.get(at..).ok_or_else(corrupt_row_error)?, ty, user_types)
+            }
             Slot::Var { ordinal } => match self.large.iter().find(|(column, _)| *column == n) {
                 None => get_var(
-                    places.var_value(self.bytes, ordinal, self.wide).ok_or_else(damaged)?,
+                    places.var_value(self.bytes, ordinal, self.wide).ok_or_else(corrupt_row_error)?,
                     ty,
                     user_types,
                 ),
-                Some((_, Place::Elsewhere(at))) => Ok(Datum::Large(*at)),
-                Some((_, Place::Here(range))) => {
-                    get_var(self.bytes.get(range.clone()).ok_or_else(damaged)?, ty, user_types)
+                Some((_, LargeValueLocation::Elsewhere(at))) => Ok(Datum::Large(*at)),
+                Some((_, LargeValueLocation::Here(range))) => {
+                    get_var(self.bytes.get(range.clone()).ok_or_else(corrupt_row_error)?, ty, user_types)
                 }
             },
         }
@@ -274,7 +279,9 @@ fn var_size(datum: &Datum, ty: SqlType) -> usize {
         Datum::Shape(shape) => shape.memory(),
         Datum::TsVector(vector) => vector.memory(),
         Datum::Numeric(n) => 8 + 2 * n.digits().groups.len(),
-        Datum::Range(_) | Datum::Multirange(_) | Datum::Array(_) | Datum::Record(_) => nested::size(datum),
+        Datum::Range(_) | Datum::Multirange(_) | Datum::Array(_) | Datum::Record(_) => {
+            nested::estimated_stored_size(datum)
+        }
         Datum::Inet(_) => 18,
         Datum::Bits(bits) => 4 + bits.bytes().len(),
         _ => 0,
@@ -313,7 +320,7 @@ pub(crate) fn put_fixed(datum: &Datum, out: &mut [u8]) {
 }
 
 pub(crate) fn head<const N: usize>(bytes: &[u8]) -> SqlResult<[u8; N]> {
-    bytes.first_chunk::<N>().copied().ok_or_else(damaged)
+    bytes.first_chunk::<N>().copied().ok_or_else(corrupt_row_error)
 }
 
 pub(crate) fn get_fixed(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
@@ -334,10 +341,12 @@ pub(crate) fn get_fixed(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> Sq
         oids::MONEY => Datum::Money(i64::from_le_bytes(head(bytes)?)),
         oids::TIMETZ => Datum::TimeTz(TimeTz {
             time: i64::from_le_bytes(head(bytes)?),
-            west: i32::from_le_bytes(head(bytes.get(8..).ok_or_else(damaged)?)?),
+            west: i32::from_le_bytes(head(bytes.get(8..).ok_or_else(corrupt_row_error)?)?),
         }),
         oids::INTERVAL => {
-            let part = |at: usize| bytes.get(at..).ok_or_else(damaged).and_then(head).map(i32::from_le_bytes);
+            let part = |at: usize| {
+                bytes.get(at..).ok_or_else(corrupt_row_error).and_then(head).map(i32::from_le_bytes)
+            };
             let micros = i64::from_le_bytes(head(bytes)?);
             Datum::Interval(Interval { micros, days: part(8)?, months: part(12)? })
         }
@@ -348,7 +357,7 @@ pub(crate) fn get_fixed(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> Sq
             let unknown = || SqlError::corrupt("row refers to an unknown enum label");
             Datum::Enum(label.ok_or_else(unknown)?)
         }
-        _ => return Err(damaged()),
+        _ => return Err(corrupt_row_error()),
     })
 }
 
@@ -371,7 +380,7 @@ pub(crate) fn put_var(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
             out.extend_from_slice(inet.bytes());
         }
         Datum::Range(_) | Datum::Multirange(_) | Datum::Array(_) | Datum::Record(_) => {
-            nested::put(datum, out)
+            nested::encode_nested(datum, out)
         }
         _ => {}
     }
@@ -381,7 +390,7 @@ pub(crate) fn get_var(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlR
     match ty.oid {
         oids::BYTEA => Ok(Datum::Bytea(bytes.into())),
         oids::TID => Ok(Datum::Int8(i64::from_le_bytes(head(bytes)?))),
-        oids::JSONB => Jsonb::from_stored(bytes).map(Datum::Jsonb).ok_or_else(damaged),
+        oids::JSONB => Jsonb::from_stored(bytes).map(Datum::Jsonb).ok_or_else(corrupt_row_error),
         oids::NUMERIC
         | oids::BIT
         | oids::VARBIT
@@ -393,19 +402,21 @@ pub(crate) fn get_var(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlR
         | oids::BOX
         | oids::PATH
         | oids::POLYGON
-        | oids::CIRCLE => decode_binary(bytes, ty.plain(), &Formatting::default()).map_err(|_| damaged()),
+        | oids::CIRCLE => {
+            decode_binary(bytes, ty.plain(), &Formatting::default()).map_err(|_| corrupt_row_error())
+        }
         oids::INET | oids::CIDR => {
-            let (bits, address) = bytes.split_first().ok_or_else(damaged)?;
-            Inet::of(address, *bits).map(Datum::Inet).ok_or_else(damaged)
+            let (bits, address) = bytes.split_first().ok_or_else(corrupt_row_error)?;
+            Inet::from_bytes(address, *bits).map(Datum::Inet).ok_or_else(corrupt_row_error)
         }
         oids::JSONPATH => {
-            let text = std::str::from_utf8(bytes).map_err(|_| damaged())?;
-            Ok(Datum::JsonPath(JsonPath::parse(text).map_err(|_| damaged())?.into()))
+            let text = std::str::from_utf8(bytes).map_err(|_| corrupt_row_error())?;
+            Ok(Datum::JsonPath(JsonPath::parse(text).map_err(|_| corrupt_row_error())?.into()))
         }
-        _ if ty.is_array() || ty.is_row() => nested::get(bytes, ty, user_types),
-        _ if ty.class() == TypeClass::Range => nested::get_range(bytes, ty),
+        _ if ty.is_array() || ty.is_row() => nested::decode_nested(bytes, ty, user_types),
+        _ if ty.class() == TypeClass::Range => nested::decode_stored_range(bytes, ty),
         _ => {
-            let text = std::str::from_utf8(bytes).map_err(|_| damaged())?;
+            let text = std::str::from_utf8(bytes).map_err(|_| corrupt_row_error())?;
             Ok(if ty.oid == oids::BPCHAR { pad_stored(text, ty) } else { Datum::text(text) })
         }
     }
@@ -467,7 +478,7 @@ mod tests {
         let bytes = bytes(&l, &row);
         assert!(has_large(&bytes));
         assert_eq!(l.decode(&bytes).unwrap(), row);
-        let mut filling = large::Filling::new(&bytes).unwrap();
+        let mut filling = large::LargeValueInliner::new(&bytes).unwrap();
         let start = filling.bytes().len();
         filling.bytes().extend_from_slice("x".repeat(5000).as_bytes());
         filling.filled(2, start);

@@ -49,7 +49,7 @@ pub fn text_of(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> String {
         Datum::Int2(n) => s = n.to_string(),
         Datum::Int4(n) => s = n.to_string(),
         Datum::Int8(n) if ty.oid == oids::TID => {
-            let (block, offset) = tid::parts(*n);
+            let (block, offset) = tid::to_block_and_offset(*n);
             s = format!("({block},{offset})");
         }
         Datum::Int8(n) if ty.oid == oids::PG_LSN => s = lsn::text(*n),
@@ -202,17 +202,17 @@ pub fn decode_text(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Dat
         oids::TID => Datum::Int8(tid::parse(text)?),
         oids::PG_LSN => lsn::parse(text)?,
         oids::XID8 => xid::parse(text)?,
-        _ if ty.is_snapshot() => Datum::text(xid::SeenIds::parse(text, ty.name())?.to_string()),
+        _ if ty.is_snapshot() => Datum::text(xid::PgSnapshot::parse(text, ty.name())?.to_string()),
         oids::UUID => Datum::Uuid(uuid::parse(text)?),
         oids::JSON => {
-            json::check(text)?;
+            json::validate_json(text)?;
             Datum::text(text)
         }
         oids::JSONB => Datum::Jsonb(json::Node::parse(text)?),
         oids::INET => Datum::Inet(network::parse_inet(text)?),
         oids::CIDR => Datum::Inet(network::parse_cidr(text)?),
-        oids::MACADDR => Datum::MacAddr(network::parse_six(text)?),
-        oids::MACADDR8 => Datum::MacAddr8(network::parse_eight(text)?),
+        oids::MACADDR => Datum::MacAddr(network::parse_macaddr(text)?),
+        oids::MACADDR8 => Datum::MacAddr8(network::parse_macaddr8(text)?),
         oids::JSONPATH => Datum::JsonPath(JsonPath::parse(text)?.into()),
         _ if ty.class() == TypeClass::Geometric => Datum::Shape(Shape::parse(text, ty)?.into()),
         oids::TSVECTOR => Datum::TsVector(TsVector::parse(text)?.into()),
@@ -243,12 +243,12 @@ pub fn decode_text(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Dat
         oids::BIT | oids::VARBIT => coerce_length(Datum::bits(Bits::parse(text)?), ty, false)?,
         oids::MONEY => Datum::Money(money::parse(text)?),
         oids::VOID => Datum::Null,
-        _ => return of_catalog(text, ty, f),
+        _ => return parse_container_or_catalog_type(text, ty, f),
     })
 }
 
 /// Parses the types that `decode_text` does not handle directly: arrays, ranges, records, enums and reg* types.
-fn of_catalog(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Datum> {
+fn parse_container_or_catalog_type(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Datum> {
     if let Some(element) = ty.element() {
         if ty.is_vector() {
             return array::parse_vector(text, element, f).map(Datum::array);
@@ -307,7 +307,9 @@ pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Dat
         Datum::Interval(interval) if ty.oid == oids::INTERVAL => {
             return Ok(Datum::Interval(IntervalFields::of(ty).fit(*interval)));
         }
-        Datum::Bits(bits) => return bits.fit(ty, explicit).map(|fit| fit.map_or(datum.clone(), Datum::bits)),
+        Datum::Bits(bits) => {
+            return bits.coerce_to_length(ty, explicit).map(|fit| fit.map_or(datum.clone(), Datum::bits));
+        }
         _ => {}
     }
     let (Datum::Text(s), Some(limit)) = (&datum, ty.max_characters()) else {

@@ -3,17 +3,17 @@
 
 use crate::{SqlError, SqlResult};
 
-const ROWS: i64 = 128;
+const ROWS_PER_BLOCK: i64 = 128;
 
 /// Splits a row number into a block number and a 1-based offset.
-pub(crate) fn parts(row: i64) -> (u32, u16) {
-    ((row / ROWS) as u32, (row % ROWS) as u16 + 1)
+pub(crate) fn to_block_and_offset(row: i64) -> (u32, u16) {
+    ((row / ROWS_PER_BLOCK) as u32, (row % ROWS_PER_BLOCK) as u16 + 1)
 }
 
 /// Converts a block number and an offset to a row number, or to -1 if the offset is out of range.
-pub(crate) fn of(block: u32, offset: u16) -> i64 {
+pub(crate) fn from_block_and_offset(block: u32, offset: u16) -> i64 {
     match i64::from(offset) {
-        offset @ 1..=ROWS => i64::from(block) * ROWS + offset - 1,
+        offset @ 1..=ROWS_PER_BLOCK => i64::from(block) * ROWS_PER_BLOCK + offset - 1,
         _ => -1,
     }
 }
@@ -26,7 +26,7 @@ pub(crate) fn parse(text: &str) -> SqlResult<i64> {
         // As in PostgreSQL's C code, a negative block number wraps around, so -1 is the last block.
         let block: i64 = block.trim().parse().ok()?;
         let block = u32::try_from(block).ok().or_else(|| i32::try_from(block).ok().map(|n| n as u32))?;
-        Some(of(block, offset.trim().parse().ok()?))
+        Some(from_block_and_offset(block, offset.trim().parse().ok()?))
     };
     read().ok_or_else(|| SqlError::invalid_text("tid", text))
 }
@@ -38,8 +38,11 @@ mod tests {
     #[test]
     fn places_come_back() {
         for row in [0, 1, 127, 128, 1 << 38] {
-            let (block, offset) = parts(row);
-            assert_eq!((of(block, offset), parse(&format!("({block},{offset})")).unwrap()), (row, row));
+            let (block, offset) = to_block_and_offset(row);
+            assert_eq!(
+                (from_block_and_offset(block, offset), parse(&format!("({block},{offset})")).unwrap()),
+                (row, row)
+            );
         }
         assert_eq!((parse(" ( 0 , 1 ) ").unwrap(), parse("(0,0)").unwrap()), (0, -1));
         assert!(parse("(0)").is_err() && parse("0,1").is_err());

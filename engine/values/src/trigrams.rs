@@ -2,7 +2,7 @@
 //! space.
 
 /// Returns the trigrams of a text in order of occurrence, including duplicates.
-pub(crate) fn ordered(text: &str) -> Vec<String> {
+pub(crate) fn trigrams_in_order(text: &str) -> Vec<String> {
     let mut all = Vec::new();
     let lower = text.to_lowercase();
     for word in lower.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()) {
@@ -17,8 +17,8 @@ fn push(padded: &str, out: &mut Vec<String>) {
 }
 
 /// Returns the distinct trigrams of a text, sorted bytewise.
-pub(crate) fn of(text: &str) -> Vec<String> {
-    let mut all = ordered(text);
+pub(crate) fn distinct_trigrams(text: &str) -> Vec<String> {
+    let mut all = trigrams_in_order(text);
     all.sort_unstable();
     all.dedup();
     all
@@ -27,7 +27,7 @@ pub(crate) fn of(text: &str) -> Vec<String> {
 /// Returns the trigram similarity of two texts, from 0 to 1.
 #[must_use]
 pub fn similarity(a: &str, b: &str) -> f32 {
-    let (a, b) = (of(a), of(b));
+    let (a, b) = (distinct_trigrams(a), distinct_trigrams(b));
     let common = a.iter().filter(|one| b.binary_search(one).is_ok()).count();
     ratio(common, a.len(), b.len())
 }
@@ -43,8 +43,8 @@ fn ratio(common: usize, a: usize, b: usize) -> f32 {
 /// with word boundaries (`strict_word_similarity`).
 #[must_use]
 pub fn similarity_to_part(a: &str, b: &str, whole_words: bool) -> f32 {
-    let wanted = of(a);
-    let all = ordered(b);
+    let wanted = distinct_trigrams(a);
+    let all = trigrams_in_order(b);
     // The first trigram of a word starts with two spaces.
     let starts = |n: usize| !whole_words || all[n].starts_with("  ");
     let ends = |n: usize| !whole_words || all.get(n + 1).is_none_or(|next| next.starts_with("  "));
@@ -70,7 +70,7 @@ pub fn similarity_to_part(a: &str, b: &str, whole_words: bool) -> f32 {
 }
 
 /// Returns the trigrams that every text matching a LIKE pattern must contain.
-pub(crate) fn of_pattern(pattern: &str) -> Vec<String> {
+pub(crate) fn like_pattern_trigrams(pattern: &str) -> Vec<String> {
     let (mut all, mut word) = (Vec::new(), String::new());
     // A word gets its leading padding only if no wildcard directly precedes it.
     let mut is_start = true;
@@ -115,7 +115,7 @@ mod tests {
     /// The expected results come from pg_trgm 1.6.
     #[test]
     fn likeness_is_that_of_pg_trgm() {
-        assert_eq!(of("Cat"), ["  c", " ca", "at ", "cat"]);
+        assert_eq!(distinct_trigrams("Cat"), ["  c", " ca", "at ", "cat"]);
         assert!((similarity("word", "two words") - 0.363_636_37).abs() < 1e-6);
         assert!((similarity_to_part("word", "two words", false) - 0.8).abs() < 1e-6);
         assert!((similarity_to_part("word", "two words", true) - 0.571_428_6).abs() < 1e-6);
@@ -124,14 +124,14 @@ mod tests {
 
     #[test]
     fn patterns_have_what_their_texts_have() {
-        assert_eq!(of_pattern("%foo%"), ["foo"]);
-        assert_eq!(of_pattern("foo%"), ["  f", " fo", "foo"]);
-        assert_eq!(of_pattern("%a b_c\\%d"), ["  b", "  d", " d "]);
-        assert!(of_pattern("%fo%").is_empty());
+        assert_eq!(like_pattern_trigrams("%foo%"), ["foo"]);
+        assert_eq!(like_pattern_trigrams("foo%"), ["  f", " fo", "foo"]);
+        assert_eq!(like_pattern_trigrams("%a b_c\\%d"), ["  b", "  d", " d "]);
+        assert!(like_pattern_trigrams("%fo%").is_empty());
         for (pattern, text) in [("%Foo bar%", "x foo barely"), ("a_c%", "abcd"), ("100\\%", "100%")] {
             assert!(crate::like(text, pattern, Some('\\'), true).unwrap());
-            let has = of(text);
-            assert!(of_pattern(pattern).iter().all(|one| has.contains(one)), "{pattern}");
+            let has = distinct_trigrams(text);
+            assert!(like_pattern_trigrams(pattern).iter().all(|one| has.contains(one)), "{pattern}");
         }
     }
 }

@@ -89,7 +89,7 @@ impl TypeClass {
 }
 
 /// The description of a built-in type and its array type.
-struct Known {
+struct BuiltinType {
     oid: u32,
     /// The name in `pg_type.typname`.
     name: &'static str,
@@ -113,7 +113,7 @@ macro_rules! types {
             $(#[doc = concat!("`", $called, "`.")] pub const $name: u32 = $oid;)*
         }
 
-        const KNOWN: &[Known] = &[$(Known {
+        const KNOWN: &[BuiltinType] = &[$(BuiltinType {
             oid: $oid,
             name: $called,
             array_name: concat!("_", $called),
@@ -227,7 +227,7 @@ types! {
 }
 
 /// Maps a built-in type's OID to its 1-based index in `KNOWN`. The top bit is set for array types.
-static PLACES: [u8; 6200] = {
+static BUILTIN_INDEX_BY_OID: [u8; 6200] = {
     let mut places = [0; 6200];
     let mut n = 0;
     while n < KNOWN.len() {
@@ -242,8 +242,8 @@ static PLACES: [u8; 6200] = {
 
 /// Looks up a built-in type by OID. The flag is true if the OID is that of the entry's array type.
 #[inline]
-fn known(oid: u32) -> Option<(&'static Known, bool)> {
-    let place = *PLACES.get(oid as usize)?;
+fn known(oid: u32) -> Option<(&'static BuiltinType, bool)> {
+    let place = *BUILTIN_INDEX_BY_OID.get(oid as usize)?;
     let n = usize::from(place & 0x7f).checked_sub(1)?;
     Some((&KNOWN[n], place & 0x80 != 0))
 }
@@ -274,7 +274,7 @@ impl SqlType {
     /// Looks up a built-in type by its `pg_type` name, such as `int4`, `bpchar` or `_int4`.
     #[must_use]
     pub fn from_name(name: &str) -> Option<SqlType> {
-        let by_name = |k: &&Known| k.name == name || (k.array != 0 && k.array_name == name);
+        let by_name = |k: &&BuiltinType| k.name == name || (k.array != 0 && k.array_name == name);
         let found = KNOWN.iter().find(by_name)?;
         Some(SqlType::of(if found.name == name { found.oid } else { found.array }))
     }
@@ -565,7 +565,7 @@ impl SqlType {
             return format!("{}({n})", self.name());
         }
         if self.oid == oids::INTERVAL {
-            return format!("interval{}", IntervalFields::of(self).spelled());
+            return format!("interval{}", IntervalFields::of(self).type_name_suffix());
         }
         if let Some(digits) = self.second_digits() {
             let (word, rest) = self.name().split_once(' ').unwrap_or((self.name(), ""));

@@ -4,7 +4,7 @@
 //! An xid8 is unsigned, and is held in an order-preserving signed integer like an LSN in [`crate::lsn`]. A snapshot is held in its
 //! text form.
 
-use crate::lsn::{lsn, place};
+use crate::lsn::{lsn, lsn_from_stored};
 use crate::{Datum, SqlError, SqlResult};
 
 /// Converts a transaction ID to an xid8 datum.
@@ -16,7 +16,7 @@ pub fn xid8(number: u64) -> Datum {
 /// Recovers the transaction ID from the integer held in an xid8 datum.
 #[must_use]
 pub fn number(value: i64) -> u64 {
-    place(value)
+    lsn_from_stored(value)
 }
 
 pub(crate) fn parse(text: &str) -> SqlResult<Datum> {
@@ -26,7 +26,7 @@ pub(crate) fn parse(text: &str) -> SqlResult<Datum> {
 /// A parsed `pg_snapshot`. Transactions below `xmin` are visible, those from `xmax` on are not, and those in between are visible
 /// unless listed in `running`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SeenIds {
+pub struct PgSnapshot {
     /// Every transaction below this ID is either visible or rolled back.
     pub xmin: u64,
     /// No transaction at or above this ID is visible.
@@ -35,9 +35,9 @@ pub struct SeenIds {
     pub running: Vec<u64>,
 }
 
-impl SeenIds {
+impl PgSnapshot {
     /// Parses the text form `xmin:xmax:a,b,c`.
-    pub(crate) fn parse(text: &str, ty: &str) -> SqlResult<SeenIds> {
+    pub(crate) fn parse(text: &str, ty: &str) -> SqlResult<PgSnapshot> {
         let read = || {
             let mut parts = text.splitn(3, ':');
             let (xmin, xmax) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
@@ -47,16 +47,16 @@ impl SeenIds {
             running.dedup();
             let is_between = |id: &u64| (xmin..xmax).contains(id);
             let is_sound = xmin > 0 && xmin <= xmax && running.iter().all(is_between) && running.is_sorted();
-            is_sound.then_some(SeenIds { xmin, xmax, running })
+            is_sound.then_some(PgSnapshot { xmin, xmax, running })
         };
         read().ok_or_else(|| SqlError::invalid_text(ty, text))
     }
 
     /// Parses a snapshot datum, whose text was validated on input.
     #[must_use]
-    pub fn of(value: &Datum) -> SeenIds {
-        let read = SeenIds::parse(value.as_str().unwrap_or_default(), "pg_snapshot");
-        read.unwrap_or(SeenIds { xmin: 1, xmax: 1, running: Vec::new() })
+    pub fn of(value: &Datum) -> PgSnapshot {
+        let read = PgSnapshot::parse(value.as_str().unwrap_or_default(), "pg_snapshot");
+        read.unwrap_or(PgSnapshot { xmin: 1, xmax: 1, running: Vec::new() })
     }
 
     /// Whether the transaction's changes are visible in this snapshot.
@@ -72,7 +72,7 @@ impl SeenIds {
         count.into_iter().chain(numbers.flat_map(u64::to_be_bytes)).collect()
     }
 
-    pub(crate) fn decode(bytes: &[u8], ty: &str) -> SqlResult<SeenIds> {
+    pub(crate) fn decode(bytes: &[u8], ty: &str) -> SqlResult<PgSnapshot> {
         let unsound =
             || SqlError::new(crate::sqlstate::INVALID_BINARY, format!("invalid external {ty} data"));
         let (count, numbers) = bytes.split_first_chunk::<4>().ok_or_else(unsound)?;
@@ -81,12 +81,12 @@ impl SeenIds {
             return Err(unsound());
         }
         let numbers: Vec<u64> = numbers.iter().map(|bytes| u64::from_be_bytes(*bytes)).collect();
-        let seen = SeenIds { xmin: numbers[0], xmax: numbers[1], running: numbers[2..].to_vec() };
-        SeenIds::parse(&seen.to_string(), ty).map_err(|_| unsound())
+        let seen = PgSnapshot { xmin: numbers[0], xmax: numbers[1], running: numbers[2..].to_vec() };
+        PgSnapshot::parse(&seen.to_string(), ty).map_err(|_| unsound())
     }
 }
 
-impl std::fmt::Display for SeenIds {
+impl std::fmt::Display for PgSnapshot {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let running: Vec<String> = self.running.iter().map(u64::to_string).collect();
         write!(f, "{}:{}:{}", self.xmin, self.xmax, running.join(","))
@@ -100,20 +100,20 @@ mod tests {
     #[test]
     fn snapshots_are_read_and_written_as_postgresql_does() {
         for text in ["12:13:", "12:18:14,16", "1:1:"] {
-            let seen = SeenIds::parse(text, "pg_snapshot").unwrap();
+            let seen = PgSnapshot::parse(text, "pg_snapshot").unwrap();
             assert_eq!(seen.to_string(), text);
-            assert_eq!(SeenIds::decode(&seen.encode(), "pg_snapshot").unwrap(), seen);
+            assert_eq!(PgSnapshot::decode(&seen.encode(), "pg_snapshot").unwrap(), seen);
         }
         for wrong in ["", "12", "12:13", "31:12:", "0:1:", "12:16:14,13", "12:16:16", "12:16:x", "12:16:14,"]
         {
-            assert_eq!(SeenIds::parse(wrong, "pg_snapshot").unwrap_err().sqlstate, "22P02", "{wrong}");
+            assert_eq!(PgSnapshot::parse(wrong, "pg_snapshot").unwrap_err().sqlstate, "22P02", "{wrong}");
         }
-        assert!(SeenIds::decode(&[0, 0, 0, 9, 1], "pg_snapshot").is_err());
+        assert!(PgSnapshot::decode(&[0, 0, 0, 9, 1], "pg_snapshot").is_err());
     }
 
     #[test]
     fn what_runs_is_not_seen() {
-        let seen = SeenIds::parse("12:18:14,16", "pg_snapshot").unwrap();
+        let seen = PgSnapshot::parse("12:18:14,16", "pg_snapshot").unwrap();
         assert_eq!(
             [11, 12, 14, 15, 16, 17, 18].map(|id| seen.sees(id)),
             [true, true, false, true, false, true, false]

@@ -4,7 +4,7 @@
 //! survives a round trip through encoding and decoding.
 
 use bytes::{Bytes, BytesMut};
-use sextant_redo::excerpt::{Column, Selection, Test};
+use sextant_redo::excerpt::{Column, Predicate, Selection};
 use sextant_redo::frame::{self, Frame, FrameError};
 use sextant_redo::wire::{Append, Epochs, PageResult, PeerKind, Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{
@@ -115,7 +115,7 @@ pub fn message_seeds() -> Vec<Vec<u8>> {
             required_scl: Lsn(3),
             pages: vec![PageId(1)],
             selection: Selection::new(vec![Column { size: 4, is_wanted: true }]).map(|mut selection| {
-                selection.require(0, Test::Within(vec![1..=2]));
+                selection.require(0, Predicate::Within(vec![1..=2]));
                 selection.into()
             }),
         },

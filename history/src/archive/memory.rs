@@ -211,7 +211,7 @@ impl Upload for Parts<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::archive::create_own;
+    use crate::archive::create_uniquely_named;
     use crate::testing::block_on;
 
     #[test]
@@ -222,10 +222,10 @@ mod tests {
         archive.set_faults(move |_| faults.next());
         block_on(async {
             for names in [0, 1] {
-                assert!(create_own(&archive, "run", Bytes::from_static(b"1")).await.is_err());
+                assert!(create_uniquely_named(&archive, "run", Bytes::from_static(b"1")).await.is_err());
                 assert_eq!(archive.names().len(), names);
             }
-            assert_eq!(create_own(&archive, "run", Bytes::from_static(b"1")).await, Ok(()));
+            assert_eq!(create_uniquely_named(&archive, "run", Bytes::from_static(b"1")).await, Ok(()));
         });
     }
 }

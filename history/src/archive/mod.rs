@@ -124,7 +124,11 @@ pub fn open(address: &str) -> Result<EncryptedArchive, ArchiveError> {
 
 /// Creates an object whose name no other writer can choose, such as a run. "Already exists" counts as success: it means that an
 /// earlier attempt succeeded, because object store clients retry automatically when a response is lost.
-pub async fn create_own(archive: &dyn Archive, object: &str, bytes: Bytes) -> Result<(), ArchiveError> {
+pub async fn create_uniquely_named(
+    archive: &dyn Archive,
+    object: &str,
+    bytes: Bytes,
+) -> Result<(), ArchiveError> {
     match archive.create(object, bytes).await {
         Err(ArchiveError::Exists { .. }) => Ok(()),
         answer => answer,
@@ -132,7 +136,7 @@ pub async fn create_own(archive: &dyn Archive, object: &str, bytes: Bytes) -> Re
 }
 
 /// The maximum number of concurrent requests for small objects per reader.
-pub(crate) const CONCURRENT: usize = 32;
+pub(crate) const MAX_CONCURRENT_REQUESTS: usize = 32;
 
 /// The size in bytes of every part of a multipart upload except the last.
 pub const PART: usize = 8 * 1024 * 1024;

@@ -34,7 +34,9 @@ impl<'a> RecordedUpload<'a> {
         object: &'a str,
     ) -> Result<Self, ArchiveError> {
         let id = store.create_multipart(&path(object)?).await.map_err(answer(object))?;
-        if let Err(error) = super::create_own(archive, &record_of(object), Bytes::from(id.clone())).await {
+        if let Err(error) =
+            super::create_uniquely_named(archive, &record_of(object), Bytes::from(id.clone())).await
+        {
             // The upload has no parts yet, so it costs nothing if the abort fails too.
             let _ = store.abort_multipart(&path(object)?, &id).await;
             return Err(error);

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use futures_util::{StreamExt, stream};
 use sextant_redo::{ClusterId, VolumeId};
 
-use crate::archive::{Archive, ArchiveError, CONCURRENT};
-use crate::list::{About, DocumentError, Names, Naming, newest_in};
-use crate::name::{hex, volume_folder};
+use crate::archive::{Archive, ArchiveError, MAX_CONCURRENT_REQUESTS};
+use crate::list::{DocumentError, Names, VolumeDescription, VolumeNameRecord, newest_in};
+use crate::name::{parse_hex_u64, volume_folder};
 use crate::survey::volumes;
 
 /// Substrings of the names that a volume is renamed to when another volume replaces it.
@@ -21,9 +21,9 @@ pub struct Entry {
     /// The volume's cluster and ID.
     pub of: (ClusterId, VolumeId),
     /// The volume's newest description.
-    pub about: About,
+    pub about: VolumeDescription,
     /// The volume's names, oldest first.
-    pub names: Vec<Naming>,
+    pub names: Vec<VolumeNameRecord>,
 }
 
 impl Entry {
@@ -34,7 +34,7 @@ impl Entry {
     }
 
     /// Returns each of the volume's names with the time at which it was replaced, or `None` for the most recent name.
-    pub fn periods(&self) -> impl Iterator<Item = (&Naming, Option<u64>)> {
+    pub fn periods(&self) -> impl Iterator<Item = (&VolumeNameRecord, Option<u64>)> {
         self.names.iter().zip(self.names.iter().skip(1).map(|next| Some(next.since)).chain([None]))
     }
 }
@@ -62,7 +62,8 @@ impl Catalog {
     pub async fn read(archive: &dyn Archive, cluster: Option<ClusterId>) -> Result<Catalog, DocumentError> {
         let mut all = volumes(archive).await?;
         all.retain(|of| cluster.is_none_or(|cluster| cluster == of.0));
-        let mut entries = stream::iter(all).map(|of| read_entry(archive, of)).buffered(CONCURRENT);
+        let mut entries =
+            stream::iter(all).map(|of| read_entry(archive, of)).buffered(MAX_CONCURRENT_REQUESTS);
         let mut catalog = Catalog::default();
         while let Some(entry) = entries.next().await {
             match entry {
@@ -155,7 +156,7 @@ fn single(found: Vec<&Entry>) -> Result<&Entry, Unresolved<'_>> {
 /// Parses a volume ID: `17`, `id:17`, or the 16 hexadecimal digits of its folder name.
 #[must_use]
 pub fn parse_id(text: &str) -> Option<VolumeId> {
-    hex(text).or_else(|| text.strip_prefix("id:").unwrap_or(text).parse().ok()).map(VolumeId)
+    parse_hex_u64(text).or_else(|| text.strip_prefix("id:").unwrap_or(text).parse().ok()).map(VolumeId)
 }
 
 /// Reads the catalog entry of one volume. Returns `None` if the volume has no description.
@@ -164,9 +165,10 @@ pub async fn read_entry(
     of: (ClusterId, VolumeId),
 ) -> Result<Option<Entry>, DocumentError> {
     let folder = archive.list(&volume_folder(of.0, of.1)).await?.objects;
-    let Some(about) = newest_in::<About>(archive, &of, &folder).await? else { return Ok(None) };
+    let Some(about) = newest_in::<VolumeDescription>(archive, &of, &folder).await? else { return Ok(None) };
     let names = newest_in::<Names>(archive, &of, &folder).await?;
-    let names = names.map_or_else(|| vec![Naming::undated(&about.document)], |names| names.document.names);
+    let names =
+        names.map_or_else(|| vec![VolumeNameRecord::undated(&about.document)], |names| names.document.names);
     Ok(Some(Entry { of, about: about.document, names }))
 }
 

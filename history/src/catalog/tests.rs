@@ -4,13 +4,13 @@ use sextant_redo::{Copying, Geometry, Lsn, Origin, Segments, VolumeEpoch};
 
 use super::*;
 use crate::archive::MemoryArchive;
-use crate::list::{ABOUT_FORMAT, Sighting, describe, publish};
+use crate::list::{ABOUT_FORMAT, DescriptionTimestamp, describe, publish};
 use crate::testing::block_on;
 
 const CLUSTER: ClusterId = ClusterId(9);
 const LEFT: &str = "main.before-rewind-1";
 
-fn about(name: &str, origin: Option<u64>) -> About {
+fn about(name: &str, origin: Option<u64>) -> VolumeDescription {
     let origin = origin.map(|volume| Origin {
         archive: "here".into(),
         cluster: CLUSTER,
@@ -19,12 +19,12 @@ fn about(name: &str, origin: Option<u64>) -> About {
         copying: Copying::All,
     });
     let (geometry, segments) = (Geometry::DEFAULT, Segments::Full);
-    About { format: ABOUT_FORMAT, name: name.into(), geometry, segments, window_h: 24, origin }
+    VolumeDescription { format: ABOUT_FORMAT, name: name.into(), geometry, segments, window_h: 24, origin }
 }
 
 /// Records the volume's description at time `micros`, which also serves as its epoch.
-fn see(archive: &MemoryArchive, volume: u64, about: &About, micros: u64, is_new_name: bool) {
-    let sighting = Sighting { micros, epoch: VolumeEpoch(micros), is_new_name };
+fn see(archive: &MemoryArchive, volume: u64, about: &VolumeDescription, micros: u64, is_new_name: bool) {
+    let sighting = DescriptionTimestamp { micros, epoch: VolumeEpoch(micros), is_new_name };
     block_on(describe(archive, (CLUSTER, VolumeId(volume)), about, sighting)).expect("recorded");
 }
 

@@ -8,8 +8,8 @@ use sextant_redo::PageId;
 
 use crate::archive::PART;
 use crate::run::{
-    FinishedRun, Merge, Next, ReadError, Run, RunError, RunHeader, RunId, RunWriter, SealTimes, Wanted,
-    WriteError,
+    FinishedRun, Merge, MergeStep, ReadError, ReadRequest, Run, RunError, RunHeader, RunId, RunWriter,
+    SealTimes, WriteError,
 };
 
 /// An error while merging (folding) runs. The input runs are left unchanged.
@@ -45,7 +45,7 @@ impl From<RunError> for FoldError {
 #[derive(Debug)]
 pub enum Step {
     /// Read this byte range and pass it to [`Fold::give`].
-    Read(Wanted),
+    Read(ReadRequest),
     /// Store the next bytes of the new run: [`PART`] bytes, or fewer at the end.
     Write(Bytes),
     /// The new run is complete.
@@ -113,9 +113,9 @@ impl Fold {
                 return Ok(Step::Done(finished));
             }
             match self.merge.pull()? {
-                Next::Read(wanted) => return Ok(Step::Read(wanted)),
-                Next::Entry(entry) => self.writer()?.push(&entry)?,
-                Next::End => {
+                MergeStep::Read(wanted) => return Ok(Step::Read(wanted)),
+                MergeStep::Entry(entry) => self.writer()?.push(&entry)?,
+                MergeStep::End => {
                     let seconds = self.merge.seconds();
                     let times = std::mem::replace(&mut self.times, SealTimes::above(self.id.to));
                     let writer = self.writer()?;

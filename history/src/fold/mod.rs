@@ -15,7 +15,7 @@ use sextant_redo::Lsn;
 use crate::archive::{Archive, PART, Upload};
 use crate::list::RunInfo;
 use crate::name::{Group, ObjectName};
-use crate::run::{FinishedRun, ReadError, Run, RunId, SealTimes, Wanted};
+use crate::run::{FinishedRun, ReadError, ReadRequest, Run, RunId, SealTimes};
 
 /// Merges adjacent runs into a new run and returns its list entry. The run's name includes the list `number` and `random`. Readers
 /// ignore the run until a published list names it. Each step uses about 50 ms of CPU time.
@@ -42,7 +42,7 @@ pub async fn fold(
     let RunId { from, to, .. } = *fold.id();
     let object = group.object(ObjectName::Run { number, from, to, random });
     let mut upload = archive.upload(&object).await.map_err(ReadError::from)?;
-    match carry_out(archive, &mut fold, &mut *upload).await {
+    match drive_fold(archive, &mut fold, &mut *upload).await {
         Ok(finished) => {
             let folds = runs.iter().map(|run| run.folds).max().unwrap_or(0).saturating_add(1);
             Ok(RunInfo { folds, ..finished.info(number, random) })
@@ -55,14 +55,14 @@ pub async fn fold(
     }
 }
 
-async fn carry_out(
+async fn drive_fold(
     archive: &dyn Archive,
     fold: &mut Fold,
     upload: &mut dyn Upload,
 ) -> Result<FinishedRun, FoldError> {
     loop {
         match fold.step()? {
-            Step::Read(Wanted { run, object, range }) => {
+            Step::Read(ReadRequest { run, object, range }) => {
                 let bytes = archive.read(&object, range).await.map_err(ReadError::from)?;
                 fold.give(run, &bytes)?;
             }

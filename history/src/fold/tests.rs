@@ -105,7 +105,9 @@ fn a_fold_may_run_on_another_thread() {
     archive_run(&archive, &volume, &mut runs);
     let mut fold = Fold::new(vec![open(&archive, &runs[0])]).expect("a run");
     is_send(&fold);
-    let Ok(Step::Read(Wanted { run: 0, object, range })) = fold.step() else { panic!("it has nothing yet") };
+    let Ok(Step::Read(ReadRequest { run: 0, object, range })) = fold.step() else {
+        panic!("it has nothing yet")
+    };
     assert!(range.start == 0 && object.ends_with(&runs[0].object));
     let cut = fold.give(0, &Bytes::new()).expect_err("too few bytes");
     assert!(cut.to_string().contains(&object), "{cut}");

@@ -11,7 +11,7 @@ pub const ABOUT_FORMAT: u32 = 1;
 /// The archived description of a volume: its name, layout, retention window and origin.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct About {
+pub struct VolumeDescription {
     /// The format version, [`ABOUT_FORMAT`].
     pub format: u32,
     pub name: String,
@@ -27,14 +27,14 @@ pub struct About {
     pub origin: Option<Origin>,
 }
 
-impl About {
+impl VolumeDescription {
     /// Serializes the description for storage in the archive.
     pub fn encode(&self) -> Result<Vec<u8>, DocumentFault> {
         document::encode(self)
     }
 
     /// Parses a stored description.
-    pub fn decode(bytes: &[u8]) -> Result<About, DocumentFault> {
+    pub fn decode(bytes: &[u8]) -> Result<VolumeDescription, DocumentFault> {
         document::decode(bytes, ABOUT_FORMAT)
     }
 }
@@ -56,14 +56,15 @@ mod tests {
         };
         for origin in [None, Some(origin)] {
             let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, Segments::FullTail);
-            let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h: 840, origin };
+            let about =
+                VolumeDescription { format: ABOUT_FORMAT, name, geometry, segments, window_h: 840, origin };
             let bytes = about.encode().expect("it has fields");
-            assert_eq!(About::decode(&bytes), Ok(about));
+            assert_eq!(VolumeDescription::decode(&bytes), Ok(about));
             for at in 0..bytes.len() {
                 let mut bad = bytes.clone();
                 bad[at] ^= 1;
-                assert!(About::decode(&bad).is_err(), "byte {at}");
-                assert!(About::decode(&bytes[..at]).is_err(), "length {at}");
+                assert!(VolumeDescription::decode(&bad).is_err(), "byte {at}");
+                assert!(VolumeDescription::decode(&bytes[..at]).is_err(), "length {at}");
             }
         }
     }
@@ -72,6 +73,6 @@ mod tests {
     fn a_later_format_is_named() {
         let later =
             document::encode(&serde_json::json!({ "format": 2, "new": true })).expect("it has fields");
-        assert_eq!(About::decode(&later), Err(DocumentFault::Format { format: 2 }));
+        assert_eq!(VolumeDescription::decode(&later), Err(DocumentFault::Format { format: 2 }));
     }
 }

@@ -18,9 +18,9 @@ mod wrapped_key;
 use serde::{Deserialize, Serialize};
 use sextant_redo::{Lsn, NodeId, PageId};
 
-pub use about::{ABOUT_FORMAT, About};
+pub use about::{ABOUT_FORMAT, VolumeDescription};
 pub use document::DocumentFault;
-pub use names::{Names, Naming, Sighting, describe};
+pub use names::{DescriptionTimestamp, Names, VolumeNameRecord, describe};
 pub(crate) use publish::read;
 pub use publish::{DocumentError, Newest, Numbered, newest, newest_in, publish};
 pub use wrapped_key::WrappedKey;
@@ -100,7 +100,7 @@ impl Sweep {
 /// The progress of an unfinished [`Sweep`], stored so that the next archiving node can resume it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Sweeping {
+pub struct SweepProgress {
     /// The start LSN of the sweep's first run.
     pub from: Lsn,
     /// The first page that the sweep has not reached yet.
@@ -132,7 +132,7 @@ pub struct List {
     pub sweeps: Vec<Sweep>,
     /// The sweep in progress, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub sweeping: Option<Sweeping>,
+    pub sweeping: Option<SweepProgress>,
 }
 
 impl List {
@@ -267,7 +267,7 @@ mod tests {
     fn a_list_is_read_as_written_and_no_flipped_bit_passes() {
         let mut list = list(&[(0, 10), (10, 10), (10, 30), (40, 50)]);
         list.sweeps.push(Sweep { from: Lsn(10), to: Lsn(30), highest: Lsn(29) });
-        list.sweeping = Some(Sweeping { from: Lsn(40), next: PageId(7), highest: Lsn(45) });
+        list.sweeping = Some(SweepProgress { from: Lsn(40), next: PageId(7), highest: Lsn(45) });
         let bytes = list.encode().expect("it is in order");
         assert_eq!(List::decode(&bytes).as_ref(), Ok(&list));
         for at in 0..bytes.len() {

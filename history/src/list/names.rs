@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use sextant_redo::{ClusterId, VolumeEpoch, VolumeId};
 
 use super::document::{self, DocumentFault};
-use super::{About, DocumentError, Numbered, newest, publish};
+use super::{DocumentError, Numbered, VolumeDescription, newest, publish};
 use crate::archive::Archive;
 use crate::name::{ObjectName, volume_folder};
 
@@ -14,7 +14,7 @@ const NAMES_FORMAT: u32 = 1;
 /// One name of a volume, valid from `since` until the volume's next name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Naming {
+pub struct VolumeNameRecord {
     pub name: String,
     /// When the volume received the name, as Unix time in microseconds, or 0 if unknown.
     pub since: u64,
@@ -25,11 +25,11 @@ pub struct Naming {
     pub epoch: VolumeEpoch,
 }
 
-impl Naming {
+impl VolumeNameRecord {
     /// Returns the name record for a volume that has a description but no name history.
     #[must_use]
-    pub fn undated(about: &About) -> Naming {
-        Naming { name: about.name.clone(), since: 0, seen: None, epoch: VolumeEpoch(0) }
+    pub fn undated(about: &VolumeDescription) -> VolumeNameRecord {
+        VolumeNameRecord { name: about.name.clone(), since: 0, seen: None, epoch: VolumeEpoch(0) }
     }
 }
 
@@ -39,7 +39,7 @@ impl Naming {
 pub struct Names {
     format: u32,
     /// The names, oldest first.
-    pub names: Vec<Naming>,
+    pub names: Vec<VolumeNameRecord>,
 }
 
 impl Numbered for Names {
@@ -64,7 +64,7 @@ impl Numbered for Names {
 
 /// The time and volume epoch at which a volume's description was observed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Sighting {
+pub struct DescriptionTimestamp {
     /// Unix time in microseconds.
     pub micros: u64,
     pub epoch: VolumeEpoch,
@@ -77,24 +77,31 @@ pub struct Sighting {
 pub async fn describe(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
-    about: &About,
-    Sighting { micros, epoch, is_new_name }: Sighting,
+    about: &VolumeDescription,
+    DescriptionTimestamp { micros, epoch, is_new_name }: DescriptionTimestamp,
 ) -> Result<(), DocumentError> {
-    let (number, described) = match newest::<About>(archive, &of).await {
+    let (number, described) = match newest::<VolumeDescription>(archive, &of).await {
         Ok(found) => found.map_or((0, None), |found| (found.number, Some(found.document))),
         Err(error) => (error.damaged_number().ok_or(error)?, None),
     };
     loop {
         let (number, mut names) = match newest::<Names>(archive, &of).await? {
             Some(found) => (found.number, found.document.names),
-            None => (0, described.iter().filter(|old| old.name != about.name).map(Naming::undated).collect()),
+            None => (
+                0,
+                described
+                    .iter()
+                    .filter(|old| old.name != about.name)
+                    .map(VolumeNameRecord::undated)
+                    .collect(),
+            ),
         };
         match names.last() {
             Some(last) if last.name == about.name => break,
             Some(last) if last.epoch > epoch => return Ok(()),
             last => {
                 let since = last.map_or(if is_new_name { micros } else { 0 }, |last| micros.max(last.since));
-                names.push(Naming { name: about.name.clone(), since, seen: Some(micros), epoch });
+                names.push(VolumeNameRecord { name: about.name.clone(), since, seen: Some(micros), epoch });
             }
         }
         if publish(archive, &of, number + 1, &Names { format: NAMES_FORMAT, names }).await? {

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use sextant_redo::{ClusterId, VolumeId};
 
 use super::document::DOCUMENT_MAX;
-use super::{About, DocumentFault, List, WrappedKey};
+use super::{DocumentFault, List, VolumeDescription, WrappedKey};
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
 use crate::name::{Group, ObjectName, volume_folder};
 
@@ -82,7 +82,7 @@ impl Numbered for List {
     }
 }
 
-impl Numbered for About {
+impl Numbered for VolumeDescription {
     type Of = (ClusterId, VolumeId);
 
     fn folder((cluster, volume): &Self::Of) -> String {
@@ -94,11 +94,11 @@ impl Numbered for About {
     }
 
     fn encode(&self) -> Result<Vec<u8>, DocumentFault> {
-        About::encode(self)
+        VolumeDescription::encode(self)
     }
 
-    fn decode(bytes: &[u8]) -> Result<About, DocumentFault> {
-        About::decode(bytes)
+    fn decode(bytes: &[u8]) -> Result<VolumeDescription, DocumentFault> {
+        VolumeDescription::decode(bytes)
     }
 }
 
@@ -263,7 +263,7 @@ mod tests {
     #[test]
     fn descriptions_follow_the_same_rule() {
         let (archive, volume) = (MemoryArchive::new(), (ClusterId(1), VolumeId(2)));
-        let about = |name: &str| About {
+        let about = |name: &str| VolumeDescription {
             format: ABOUT_FORMAT,
             name: name.to_owned(),
             geometry: Geometry::DEFAULT,

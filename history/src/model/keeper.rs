@@ -7,10 +7,10 @@ use std::ops::Range;
 use sextant_redo::{Lsn, NodeId, PageId, Truncations};
 
 use super::world::{PAGES, World};
-use crate::archive::create_own;
+use crate::archive::create_uniquely_named;
 use crate::fold::{fold, plan};
-use crate::list::{List, Newest, RunInfo, Sweep, Sweeping, newest, publish};
-use crate::retention::{Needs, clean, retain};
+use crate::list::{List, Newest, RunInfo, Sweep, SweepProgress, newest, publish};
+use crate::retention::{RetentionPolicy, clean, retain};
 use crate::run::RunBuilder;
 use crate::testing::group;
 
@@ -79,7 +79,7 @@ impl Keeper {
         let sweep = self.sweep(world, &mut list, &mut builder, (from, to, last));
         let (finished, bytes) = builder.finish(to, sweep).expect("whole");
         let run = finished.info(base.number + 1, world.random.next());
-        if create_own(&*world.archive, &group().object(&run.object), bytes).await.is_ok() {
+        if create_uniquely_named(&*world.archive, &group().object(&run.object), bytes).await.is_ok() {
             list.push(run);
             self.publish(world, &base, list).await;
         }
@@ -93,8 +93,8 @@ impl Keeper {
         builder: &mut RunBuilder,
         (from, to, last): (Lsn, Lsn, Lsn),
     ) -> Range<PageId> {
-        let begins = Sweeping { from, next: PageId(0), highest: Lsn::ZERO };
-        let Sweeping { from, next, mut highest } = list.sweeping.take().unwrap_or(begins);
+        let begins = SweepProgress { from, next: PageId(0), highest: Lsn::ZERO };
+        let SweepProgress { from, next, mut highest } = list.sweeping.take().unwrap_or(begins);
         let end = PageId((next.0 + 1 + world.random.below(PAGES / 2)).min(PAGES));
         for page in (next.0..end.0).map(PageId) {
             highest = highest.max(image(world, builder, page, (builder.from(), last)));
@@ -102,7 +102,7 @@ impl Keeper {
         if end.0 == PAGES {
             list.sweeps.push(Sweep { from, to, highest });
         } else {
-            list.sweeping = Some(Sweeping { from, next: end, highest });
+            list.sweeping = Some(SweepProgress { from, next: end, highest });
         }
         next..end
     }
@@ -137,7 +137,7 @@ impl Keeper {
         if world.random.one_in(4) && !world.kept.is_empty() {
             world.kept.remove(0);
         }
-        let needs = Needs { floor: world.floor, points: world.kept.clone() };
+        let needs = RetentionPolicy { floor: world.floor, points: world.kept.clone() };
         let list = retain(&base.document, &needs);
         self.publish(world, &base, list).await;
     }

@@ -9,7 +9,7 @@ use sextant_redo::{Lsn, PageId};
 use super::keeper::Keeper;
 use crate::archive::{Fault, MemoryArchive};
 use crate::list::{List, newest};
-use crate::page::{Beginning, GroupHistory, PastPage};
+use crate::page::{GroupHistory, LogOrigin, PastPage};
 use crate::retention::LIST_STAYS_S;
 use crate::testing::{Random, Volume, block_on, group};
 
@@ -155,7 +155,7 @@ impl World {
 
     /// Checks random pages at random retained LSNs.
     async fn read(&mut self, list: &List, floor: Lsn, kept: &[Lsn]) {
-        let history = GroupHistory::new(&*self.archive, group(), list.clone(), Beginning::Empty);
+        let history = GroupHistory::new(&*self.archive, group(), list.clone(), LogOrigin::Empty);
         for _ in 0..20 {
             let point = match self.random.below(kept.len() as u64 + 4) as usize {
                 at if at < kept.len() => kept[at],

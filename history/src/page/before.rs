@@ -5,15 +5,15 @@
 use sextant_redo::patch::Patch;
 use sextant_redo::{Lsn, Page, PageId, Record, page};
 
-use super::{Beginning, GroupHistory, PastError};
+use super::{GroupHistory, LogOrigin, PageHistoryError};
 use crate::run::{EntryKind, ReadError, RunFault};
 
 impl GroupHistory<'_> {
     /// Returns the page as of the branch point, for a page that the branch has not modified up to `point`. Returns `None` if there
     /// is no later record for the page either, or if an older build wrote that record without the prior contents.
-    pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PastError> {
-        let Beginning::Branch(begin) = self.beginning else { return Ok(None) };
-        let failed = |source: ReadError| PastError::Read { page, point, source };
+    pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PageHistoryError> {
+        let LogOrigin::Branch(begin) = self.beginning else { return Ok(None) };
+        let failed = |source: ReadError| PageHistoryError::Read { page, point, source };
         let runs = &self.list.runs;
         for at in runs.partition_point(|run| run.to <= point)..runs.len() {
             let run = self.run(at).await.map_err(failed)?;
@@ -25,7 +25,7 @@ impl GroupHistory<'_> {
                     let place = run.place_of(chunk..chunk + 1).start;
                     failed(RunFault::damaged(place, "a record is malformed").of(run.object()).into())
                 };
-                return Ok(ground(&first.record().map_err(damaged)?, begin));
+                return Ok(page_at_branch_point(&first.record().map_err(damaged)?, begin));
             }
         }
         Ok(None)
@@ -33,7 +33,7 @@ impl GroupHistory<'_> {
 }
 
 /// Extracts a page's prior contents from its first record in a branch that started at `begin`.
-fn ground(record: &Record<'_>, begin: Lsn) -> Option<Page> {
+fn page_at_branch_point(record: &Record<'_>, begin: Lsn) -> Option<Page> {
     let mut patches = record.patches().map_while(Result::ok);
     let (first, second) = (patches.next().filter(|_| record.prev_page == Lsn::ZERO)?, patches.next());
     if first == Patch::NOT_IN_ORIGIN {

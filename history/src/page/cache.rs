@@ -23,19 +23,19 @@ const UNPACKED_CHUNKS: u64 = 128;
 type Key = (String, usize, usize);
 
 /// A cache whose values are loaded once. The oldest values are evicted when the total weight exceeds a limit.
-struct Loaded<T> {
+struct FifoCache<T> {
     values: BTreeMap<Key, Rc<Mutex<Option<T>>>>,
     order: VecDeque<(Key, u64)>,
     weight: u64,
 }
 
-impl<T> Default for Loaded<T> {
+impl<T> Default for FifoCache<T> {
     fn default() -> Self {
-        Loaded { values: BTreeMap::new(), order: VecDeque::new(), weight: 0 }
+        FifoCache { values: BTreeMap::new(), order: VecDeque::new(), weight: 0 }
     }
 }
 
-impl<T> Loaded<T> {
+impl<T> FifoCache<T> {
     fn slot(&mut self, key: Key, weight: u64, limit: u64) -> Rc<Mutex<Option<T>>> {
         if let Some(known) = self.values.get(&key) {
             return known.clone();
@@ -68,8 +68,8 @@ pub(super) async fn get_or_load<T: Clone, E>(
 pub(crate) struct ChunkCache {
     /// The approximate number of compressed bytes to read per request.
     span: u64,
-    packed: RefCell<Loaded<Bytes>>,
-    unpacked: RefCell<Loaded<Rc<[Entry]>>>,
+    packed: RefCell<FifoCache<Bytes>>,
+    unpacked: RefCell<FifoCache<Rc<[Entry]>>>,
 }
 
 impl ChunkCache {

@@ -9,7 +9,7 @@ use crate::run::ReadError;
 /// The reason why a past version of a page cannot be reconstructed from the archive. The live volume is unaffected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-pub enum PastError {
+pub enum PageHistoryError {
     /// The log is not archived up to the requested LSN yet. Ask the archiving node to finish its run, then read the newest list.
     #[error("{page:?} as of {point:?} needs {last:?}, but the archive reaches {archived:?} only")]
     NotArchived {
@@ -87,7 +87,7 @@ pub enum PastError {
     },
 }
 
-impl PastError {
+impl PageHistoryError {
     /// Whether a run was missing, possibly because a newer list replaced it. The caller should read the newest list and retry
     /// once.
     #[must_use]
@@ -100,13 +100,13 @@ impl PastError {
     pub fn is_retryable(&self) -> bool {
         match self.unread() {
             Some(ReadError::Archive(error)) => error.is_retryable(),
-            _ => matches!(self, PastError::NotArchived { .. }),
+            _ => matches!(self, PageHistoryError::NotArchived { .. }),
         }
     }
 
     fn unread(&self) -> Option<&ReadError> {
         match self {
-            PastError::Read { source, .. } | PastError::Scan { source, .. } => Some(source),
+            PageHistoryError::Read { source, .. } | PageHistoryError::Scan { source, .. } => Some(source),
             _ => None,
         }
     }

@@ -26,7 +26,7 @@ use sextant_redo::{Lsn, Page, PageId, PgId};
 
 pub(crate) use cache::ChunkCache;
 pub use chain::{ChainError, PageChain};
-pub use error::PastError;
+pub use error::PageHistoryError;
 pub use scan::Scan;
 
 use crate::archive::Archive;
@@ -43,25 +43,25 @@ const OPEN_BYTES: u64 = 64 * 1024 * 1024;
 
 /// The starting point of a volume's log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Beginning {
+pub enum LogOrigin {
     /// The log starts at LSN 0, with all pages zero.
     Empty,
     /// The volume is a branch: the log starts at this LSN of its origin, with the origin's pages.
     Branch(Lsn),
 }
 
-impl Beginning {
+impl LogOrigin {
     fn lsn(self) -> Lsn {
         match self {
-            Beginning::Empty => Lsn::ZERO,
-            Beginning::Branch(point) => point,
+            LogOrigin::Empty => Lsn::ZERO,
+            LogOrigin::Branch(point) => point,
         }
     }
 }
 
 /// The base page to which records are applied if the page has no image.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Ground {
+enum BasePage {
     Zero,
     Origin,
 }
@@ -83,7 +83,7 @@ pub struct GroupHistory<'a> {
     archive: &'a dyn Archive,
     group: Group,
     list: List,
-    beginning: Beginning,
+    beginning: LogOrigin,
     open: RefCell<BTreeMap<String, Rc<Run>>>,
     /// The runs that are being opened, so that concurrent readers share one request.
     opening: RefCell<BTreeMap<usize, OpeningRun>>,
@@ -100,7 +100,7 @@ impl<'a> GroupHistory<'a> {
     /// Creates a reader based on `list`. The runs that it names may be deleted an hour after the next list is published: see
     /// [`PastError::is_stale`].
     #[must_use]
-    pub fn new(archive: &'a dyn Archive, group: Group, list: List, beginning: Beginning) -> Self {
+    pub fn new(archive: &'a dyn Archive, group: Group, list: List, beginning: LogOrigin) -> Self {
         GroupHistory {
             archive,
             group,
@@ -138,7 +138,7 @@ impl<'a> GroupHistory<'a> {
     /// Reconstructs a page as of `point`. `last` is the LSN of the group's last record at or below `point`, according to a read
     /// quorum. A caller that knows that the whole volume is archived up to `point` passes the lower of `point` and the group's
     /// archived LSN.
-    pub async fn page(&self, page: PageId, point: Lsn, last: Lsn) -> Result<PastPage, PastError> {
+    pub async fn page(&self, page: PageId, point: Lsn, last: Lsn) -> Result<PastPage, PageHistoryError> {
         let runs = self.runs_at(page, point, last)?;
         let mut chain = PageChain::new(page, point);
         for at in runs.clone().rev() {
@@ -150,16 +150,16 @@ impl<'a> GroupHistory<'a> {
             self.joined(at, &runs, page, point)?;
         }
         match self.ground(&runs, page, point, last)? {
-            Ground::Origin => Ok(PastPage::OnOrigin(chain)),
-            Ground::Zero if chain.is_empty() => {
+            BasePage::Origin => Ok(PastPage::OnOrigin(chain)),
+            BasePage::Zero if chain.is_empty() => {
                 self.build(chain, page, point, runs.start).map(PastPage::Whole)
             }
-            Ground::Zero => Err(PastError::NoImage { page, point }),
+            BasePage::Zero => Err(PageHistoryError::NoImage { page, point }),
         }
     }
 
     /// Checks that every page can be reconstructed as of `point`. The whole volume must be archived up to `point`.
-    pub fn check(&self, point: Lsn) -> Result<(), PastError> {
+    pub fn check(&self, point: Lsn) -> Result<(), PageHistoryError> {
         // A gap affects every page, so errors name page 0.
         let (page, last) = (PageId(0), point.min(self.list.archived));
         let runs = self.runs_at(page, point, last)?;
@@ -170,13 +170,19 @@ impl<'a> GroupHistory<'a> {
     /// Returns the result for a page whose protection group was never written.
     pub(crate) fn unwritten(&self, page: PageId, point: Lsn) -> PastPage {
         match self.beginning {
-            Beginning::Empty => PastPage::Whole(Page::zero()),
-            Beginning::Branch(_) => PastPage::OnOrigin(PageChain::new(page, point)),
+            LogOrigin::Empty => PastPage::Whole(Page::zero()),
+            LogOrigin::Branch(_) => PastPage::OnOrigin(PageChain::new(page, point)),
         }
     }
 
     /// Checks that run `at` starts where the previous run ended, unless it is the first of `runs`.
-    fn joined(&self, at: usize, runs: &Range<usize>, page: PageId, point: Lsn) -> Result<(), PastError> {
+    fn joined(
+        &self,
+        at: usize,
+        runs: &Range<usize>,
+        page: PageId,
+        point: Lsn,
+    ) -> Result<(), PageHistoryError> {
         let below = at.checked_sub(1).map(|below| self.list.runs[below].to);
         if at > runs.start && below != Some(self.list.runs[at].from) {
             return Err(self.gap(page, point, below, at));
@@ -185,7 +191,13 @@ impl<'a> GroupHistory<'a> {
     }
 
     /// Returns the base for a page that has neither an image nor its first record in `runs`, which are all the relevant runs.
-    fn ground(&self, runs: &Range<usize>, page: PageId, point: Lsn, last: Lsn) -> Result<Ground, PastError> {
+    fn ground(
+        &self,
+        runs: &Range<usize>,
+        page: PageId,
+        point: Lsn,
+        last: Lsn,
+    ) -> Result<BasePage, PageHistoryError> {
         let reached = self.list.runs.get(runs.start).filter(|_| !runs.is_empty()).map(|run| run.from);
         let sweep = self.list.sweep_at(point);
         let is_swept = sweep.is_some_and(|sweep| reached.is_some_and(|reached| reached <= sweep.from));
@@ -195,17 +207,17 @@ impl<'a> GroupHistory<'a> {
             return Err(self.gap(page, point, below, runs.start));
         }
         Ok(match self.beginning {
-            Beginning::Empty => Ground::Zero,
-            Beginning::Branch(_) => Ground::Origin,
+            LogOrigin::Empty => BasePage::Zero,
+            LogOrigin::Branch(_) => BasePage::Origin,
         })
     }
 
     /// Returns the range of runs that a page as of `point` may need: from the newest complete sweep (or the first run) up to the
     /// last record.
-    fn runs_at(&self, page: PageId, point: Lsn, last: Lsn) -> Result<Range<usize>, PastError> {
+    fn runs_at(&self, page: PageId, point: Lsn, last: Lsn) -> Result<Range<usize>, PageHistoryError> {
         let runs = &self.list.runs;
         if last > self.list.archived {
-            return Err(PastError::NotArchived { page, point, last, archived: self.list.archived });
+            return Err(PageHistoryError::NotArchived { page, point, last, archived: self.list.archived });
         }
         let sweep = self.list.sweep_at(point);
         let upto = sweep.map_or(last, |sweep| sweep.to.max(last));
@@ -218,11 +230,11 @@ impl<'a> GroupHistory<'a> {
     }
 
     /// Returns the error for log that is missing before run `at`.
-    fn gap(&self, page: PageId, point: Lsn, below: Option<Lsn>, at: usize) -> PastError {
+    fn gap(&self, page: PageId, point: Lsn, below: Option<Lsn>, at: usize) -> PageHistoryError {
         let to = self.list.runs.get(at).map_or(self.list.archived, |run| run.from);
         match below {
-            Some(from) => PastError::Gap { page, point, from, to },
-            None => PastError::BeforeHistory { page, point, first: to },
+            Some(from) => PageHistoryError::Gap { page, point, from, to },
+            None => PageHistoryError::BeforeHistory { page, point, first: to },
         }
     }
 
@@ -233,8 +245,8 @@ impl<'a> GroupHistory<'a> {
         at: usize,
         page: PageId,
         point: Lsn,
-    ) -> Result<(), PastError> {
-        let run = self.run(at).await.map_err(|source| PastError::Read { page, point, source })?;
+    ) -> Result<(), PageHistoryError> {
+        let run = self.run(at).await.map_err(|source| PageHistoryError::Read { page, point, source })?;
         let (chunks, mut span) = (run.chunks_of(page, point), 1);
         let mut end = chunks.end;
         while end > chunks.start && !chain.is_grounded() {
@@ -244,7 +256,7 @@ impl<'a> GroupHistory<'a> {
                 Some(cache) => cache.entries(self.archive, &run, start, self.list.runs.len()).await,
                 None => run.entries(self.archive, start..end).await.map(Into::into),
             };
-            let entries = entries.map_err(|source| PastError::Read { page, point, source })?;
+            let entries = entries.map_err(|source| PageHistoryError::Read { page, point, source })?;
             let broken = |source| self.broken(page, point, at, source);
             chain.take(&entries).map_err(broken)?;
             (end, span) = (start, (span * 2).min(CHUNKS));
@@ -252,13 +264,13 @@ impl<'a> GroupHistory<'a> {
         Ok(())
     }
 
-    fn build(&self, chain: PageChain, page: PageId, point: Lsn, at: usize) -> Result<Page, PastError> {
+    fn build(&self, chain: PageChain, page: PageId, point: Lsn, at: usize) -> Result<Page, PageHistoryError> {
         chain.build(Page::zero()).map_err(|source| self.broken(page, point, at, source))
     }
 
-    fn broken(&self, page: PageId, point: Lsn, at: usize, source: ChainError) -> PastError {
+    fn broken(&self, page: PageId, point: Lsn, at: usize, source: ChainError) -> PageHistoryError {
         let object = self.list.runs.get(at).map(|run| self.group.object(&run.object)).unwrap_or_default();
-        PastError::Broken { page, point, object, source }
+        PageHistoryError::Broken { page, point, object, source }
     }
 
     /// Returns run `at`, opening it if it is not open yet.

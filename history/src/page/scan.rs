@@ -3,8 +3,8 @@
 
 use sextant_redo::{Lsn, Page, PageId, apply, page};
 
-use super::{ChainError, Ground, GroupHistory, PageChain, PastError, PastPage};
-use crate::run::{Entry, EntryKind, Merge, Next, ReadError, Wanted};
+use super::{BasePage, ChainError, GroupHistory, PageChain, PageHistoryError, PastPage};
+use crate::run::{Entry, EntryKind, Merge, MergeStep, ReadError, ReadRequest};
 
 /// A scan of all pages that were ever written, as of an LSN.
 pub struct Scan<'h, 'a> {
@@ -26,23 +26,23 @@ impl std::fmt::Debug for Scan<'_, '_> {
 impl<'a> GroupHistory<'a> {
     /// Starts a scan of all pages as of `point`; `last` is as in [`GroupHistory::page`]. Pages that the scan omits are unchanged
     /// since the start of the volume.
-    pub async fn scan(&self, point: Lsn, last: Lsn) -> Result<Scan<'_, 'a>, PastError> {
+    pub async fn scan(&self, point: Lsn, last: Lsn) -> Result<Scan<'_, 'a>, PageHistoryError> {
         // A gap affects every page, so errors name page 0.
         let page = PageId(0);
         let (places, mut runs) = (self.runs_at(page, point, last)?, Vec::new());
         for at in places.clone() {
             self.joined(at, &places, page, point)?;
-            let run = self.run(at).await.map_err(|source| PastError::Scan { point, source })?;
+            let run = self.run(at).await.map_err(|source| PageHistoryError::Scan { point, source })?;
             runs.push((*run).clone());
         }
-        let has_origin = self.ground(&places, page, point, last)? == Ground::Origin;
+        let has_origin = self.ground(&places, page, point, last)? == BasePage::Origin;
         Ok(Scan { history: self, point, merge: Merge::new(runs), has_origin, next: None })
     }
 }
 
 impl Scan<'_, '_> {
     /// Returns the next page, or `None` at the end of the scan.
-    pub async fn next(&mut self) -> Result<Option<(PageId, PastPage)>, PastError> {
+    pub async fn next(&mut self) -> Result<Option<(PageId, PastPage)>, PageHistoryError> {
         let point = self.point;
         loop {
             let first = match self.next.take() {
@@ -51,8 +51,8 @@ impl Scan<'_, '_> {
             };
             let Some(first) = first else { return Ok(None) };
             let page = first.page;
-            let broken = |source| PastError::Unfit { page, point, source };
-            let mut past = Forward { page: None, waiting: Vec::new() };
+            let broken = |source| PageHistoryError::Unfit { page, point, source };
+            let mut past = PageReplay { page: None, waiting: Vec::new() };
             past.take(first, point).map_err(broken)?;
             while let Some(entry) = self.entry().await? {
                 if entry.page != page {
@@ -62,29 +62,29 @@ impl Scan<'_, '_> {
                 past.take(entry, point).map_err(broken)?;
             }
             match past {
-                Forward { page: Some(mut found), .. } => {
+                PageReplay { page: Some(mut found), .. } => {
                     page::seal(&mut found.0);
                     return Ok(Some((page, PastPage::Whole(found))));
                 }
                 // All entries of this page are newer than `point`, so skip it.
-                Forward { waiting, .. } if waiting.is_empty() => {}
-                Forward { waiting, .. } if self.has_origin => {
+                PageReplay { waiting, .. } if waiting.is_empty() => {}
+                PageReplay { waiting, .. } if self.has_origin => {
                     let mut chain = PageChain::new(page, point);
                     chain.take(&waiting).map_err(broken)?;
                     return Ok(Some((page, PastPage::OnOrigin(chain))));
                 }
-                Forward { .. } => return Err(PastError::NoImage { page, point }),
+                PageReplay { .. } => return Err(PageHistoryError::NoImage { page, point }),
             }
         }
     }
 
-    async fn entry(&mut self) -> Result<Option<Entry>, PastError> {
-        let failed = |source: ReadError| PastError::Scan { point: self.point, source };
+    async fn entry(&mut self) -> Result<Option<Entry>, PageHistoryError> {
+        let failed = |source: ReadError| PageHistoryError::Scan { point: self.point, source };
         loop {
             match self.merge.pull().map_err(|error| failed(error.into()))? {
-                Next::Entry(entry) => return Ok(Some(entry)),
-                Next::End => return Ok(None),
-                Next::Read(Wanted { run, object, range }) => {
+                MergeStep::Entry(entry) => return Ok(Some(entry)),
+                MergeStep::End => return Ok(None),
+                MergeStep::Read(ReadRequest { run, object, range }) => {
                     let bytes = self.history.archive.read(&object, range).await;
                     let bytes = bytes.map_err(|error| failed(error.into()))?;
                     self.merge.give(run, &bytes).map_err(|error| failed(error.into()))?;
@@ -95,13 +95,13 @@ impl Scan<'_, '_> {
 }
 
 /// A page being reconstructed by replaying its entries from oldest to newest.
-struct Forward {
+struct PageReplay {
     page: Option<Page>,
     /// The records that precede the first image, and so have no base page yet.
     waiting: Vec<Entry>,
 }
 
-impl Forward {
+impl PageReplay {
     fn take(&mut self, entry: Entry, point: Lsn) -> Result<(), ChainError> {
         if entry.lsn > point {
             return Ok(());

@@ -59,13 +59,13 @@ fn past(seed: u64) -> Past {
 }
 
 impl Past {
-    fn read(&self, beginning: Beginning, page: u64, point: Lsn) -> Result<PastPage, PastError> {
+    fn read(&self, beginning: LogOrigin, page: u64, point: Lsn) -> Result<PastPage, PageHistoryError> {
         let history = GroupHistory::new(&self.archive, group(), self.list.clone(), beginning);
         block_on(history.page(PageId(page), point, self.volume.last(point)))
     }
 
-    fn page(&self, page: u64, point: Lsn) -> Result<Page, PastError> {
-        self.read(Beginning::Empty, page, point).map(|past| match past {
+    fn page(&self, page: u64, point: Lsn) -> Result<Page, PageHistoryError> {
+        self.read(LogOrigin::Empty, page, point).map(|past| match past {
             PastPage::Whole(page) => page,
             PastPage::OnOrigin(chain) => panic!("not a branch: {chain:?}"),
         })
@@ -91,22 +91,22 @@ fn nothing_is_made_across_a_gap_or_beyond_the_archive() {
     let [_, _, _, after_images, before_gap, after_gap, end] = past.cuts[..] else { panic!("six runs") };
     past.list.runs.remove(4);
     assert!(past.page(1, before_gap).is_ok());
-    assert!(matches!(past.page(1, Lsn(before_gap.0 + 200)), Err(PastError::Gap { .. })));
-    assert!(matches!(past.page(1, after_gap), Err(PastError::Gap { from, .. }) if from == before_gap));
-    assert!(matches!(past.page(1, end), Err(PastError::Gap { .. })));
+    assert!(matches!(past.page(1, Lsn(before_gap.0 + 200)), Err(PageHistoryError::Gap { .. })));
+    assert!(matches!(past.page(1, after_gap), Err(PageHistoryError::Gap { from, .. }) if from == before_gap));
+    assert!(matches!(past.page(1, end), Err(PageHistoryError::Gap { .. })));
     past.list.archived = after_images;
     past.list.runs.truncate(3);
-    assert!(matches!(past.page(1, end), Err(PastError::NotArchived { .. })));
+    assert!(matches!(past.page(1, end), Err(PageHistoryError::NotArchived { .. })));
     // Without the first runs, only pages with an image can be reconstructed; a page with no entries has unknown contents.
     past.list.runs.drain(..2);
     assert_eq!(past.page(1, after_images), Ok(past.volume.page(PageId(1), after_images)));
-    assert!(matches!(past.page(8, after_images), Err(PastError::BeforeHistory { .. })));
+    assert!(matches!(past.page(8, after_images), Err(PageHistoryError::BeforeHistory { .. })));
     // A complete sweep proves that a page with no entries was never written.
     past.list.sweeps.push(Sweep { from: past.cuts[2], to: after_images, highest: after_images });
     assert_eq!(past.page(8, after_images), Ok(past.volume.page(PageId(8), Lsn::ZERO)));
     // A sweep whose first run was deleted proves nothing.
     past.list.sweeps[0].from = past.cuts[1];
-    assert!(matches!(past.page(8, after_images), Err(PastError::BeforeHistory { .. })));
+    assert!(matches!(past.page(8, after_images), Err(PageHistoryError::BeforeHistory { .. })));
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn images_alone_are_found_in_whatever_run_they_were_folded_into() {
         assert!(
             list.replace(&old, block_on(fold(&archive, group(), &old, 2, old.len() as u64)).expect("folded"))
         );
-        let history = GroupHistory::new(&archive, group(), list, Beginning::Empty);
+        let history = GroupHistory::new(&archive, group(), list, LogOrigin::Empty);
         for (page, point) in (0..8).flat_map(|page| [(PageId(page), swept), (PageId(page), end)]) {
             let Ok(PastPage::Whole(found)) = block_on(history.page(page, point, point)) else {
                 panic!("{page:?} as of {point:?}")
@@ -142,15 +142,15 @@ fn images_alone_are_found_in_whatever_run_they_were_folded_into() {
 fn a_branch_tells_what_its_origin_had_of_pages_that_it_has_logged_since() {
     let (mut volume, mut random, archive) = (Volume::new(), Random(4), MemoryArchive::new());
     let (begin, point) = (Lsn(50), volume.write(&mut random, &[3]));
-    volume.bring(1, Some(b"as it was"));
-    volume.bring(2, None);
+    volume.log_copy_from_origin(1, Some(b"as it was"));
+    volume.log_copy_from_origin(2, None);
     let middle = volume.write(&mut random, &[1, 2]);
     let end = volume.write(&mut random, &[4]);
     let mut list = List::empty(NodeId(1), begin);
     for range in [(begin, middle), (middle, end)] {
         block_on(archive_run(&archive, &mut list, &volume, range, &[]));
     }
-    let history = GroupHistory::new(&archive, group(), list, Beginning::Branch(begin));
+    let history = GroupHistory::new(&archive, group(), list, LogOrigin::Branch(begin));
     let read = |page| block_on(history.page(PageId(page), point, point)).expect("readable");
     let before = |page| block_on(history.before_branch(PageId(page), point)).expect("readable");
     assert!(matches!(read(3), PastPage::Whole(_)));
@@ -172,13 +172,13 @@ fn a_branch_takes_from_its_origin_what_it_has_not_written() {
     let (begin, point) = (past.cuts[1], past.cuts[2]);
     past.list.runs.remove(0);
     for page in 0..9 {
-        let read = past.read(Beginning::Branch(begin), page, point).expect("readable");
+        let read = past.read(LogOrigin::Branch(begin), page, point).expect("readable");
         let PastPage::OnOrigin(chain) = read else { continue };
         let origin = past.volume.page(PageId(page), begin);
         assert_eq!(chain.build(origin), Ok(past.volume.page(PageId(page), point)));
     }
-    assert!(matches!(past.read(Beginning::Branch(begin), 8, begin), Ok(PastPage::OnOrigin(_))));
-    let history = GroupHistory::new(&past.archive, group(), past.list.clone(), Beginning::Branch(begin));
+    assert!(matches!(past.read(LogOrigin::Branch(begin), 8, begin), Ok(PastPage::OnOrigin(_))));
+    let history = GroupHistory::new(&past.archive, group(), past.list.clone(), LogOrigin::Branch(begin));
     let scanned = block_on(async {
         let (mut scan, mut scanned) = (history.scan(point, past.volume.last(point)).await.expect("whole"), 0);
         while let Some((page, found)) = scan.next().await.expect("whole") {
@@ -199,7 +199,7 @@ fn a_branch_takes_from_its_origin_what_it_has_not_written() {
     past.list.runs.insert(0, list.runs.remove(0));
     past.list.sweeps.push(Sweep { from: begin, to: begin, highest: begin });
     for (page, point) in (0..9).flat_map(|page| [(page, begin), (page, point)]) {
-        match past.read(Beginning::Branch(begin), page, point).expect("readable") {
+        match past.read(LogOrigin::Branch(begin), page, point).expect("readable") {
             PastPage::Whole(found) => assert_eq!(found, past.volume.page(PageId(page), point)),
             PastPage::OnOrigin(chain) => {
                 let is_unwritten = past.volume.page(PageId(page), point).lsn() == Lsn::ZERO;
@@ -238,7 +238,7 @@ fn a_long_search_down_reads_many_runs_at_once() {
             archive_run(&archive, &mut list, &volume, (from, to), &[]).await;
             from = to;
         }
-        let history = GroupHistory::new(&archive, group(), list, Beginning::Empty);
+        let history = GroupHistory::new(&archive, group(), list, LogOrigin::Empty);
         let read = history.page(PageId(77), from, from).await.expect("readable");
         let PastPage::Whole(found) = read else { panic!("not a branch") };
         assert_eq!((page::lsn(&found.0), history.open.borrow().len()), (Lsn(100), 60));
@@ -248,7 +248,7 @@ fn a_long_search_down_reads_many_runs_at_once() {
 #[test]
 fn a_time_leads_to_the_point_at_which_it_was_over() {
     let past = past(6);
-    let history = GroupHistory::new(&past.archive, group(), past.list.clone(), Beginning::Empty);
+    let history = GroupHistory::new(&past.archive, group(), past.list.clone(), LogOrigin::Empty);
     for (at, batches) in past.volume.batches.windows(2).enumerate() {
         let points = block_on(history.points_at(1_000 + at as u32));
         assert_eq!(points, Ok(vec![batches[1].header().last]), "second {at}");
@@ -259,7 +259,7 @@ fn a_time_leads_to_the_point_at_which_it_was_over() {
 
 #[test]
 fn a_reader_of_all_pages_gets_many_with_one_request() {
-    use crate::archive::{MemoryArchive, Operation, create_own};
+    use crate::archive::{MemoryArchive, Operation, create_uniquely_named};
     use crate::run::RunBuilder;
     use crate::testing::{Random, Volume, group};
 
@@ -270,7 +270,8 @@ fn a_reader_of_all_pages_gets_many_with_one_request() {
     volume.batches.iter().for_each(|batch| builder.batch(batch, point, &Default::default()));
     assert_eq!(builder.busy_pages(4096), [], "a page that was written once needs no image");
     let (run, bytes) = builder.finish(point, PageId(0)..PageId(0)).expect("a run");
-    block_on(create_own(&archive, &group().object(&run.info(1, 1).object), bytes)).expect("stored");
+    block_on(create_uniquely_named(&archive, &group().object(&run.info(1, 1).object), bytes))
+        .expect("stored");
     let mut list = List::empty(Default::default(), Lsn::ZERO);
     list.push(run.info(1, 1));
     let reads = Rc::new(std::cell::Cell::new(0));
@@ -279,7 +280,7 @@ fn a_reader_of_all_pages_gets_many_with_one_request() {
         counted.set(counted.get() + usize::from(matches!(operation, Operation::Read(_))));
         None
     });
-    let mut history = GroupHistory::new(&archive, group(), list, Beginning::Empty);
+    let mut history = GroupHistory::new(&archive, group(), list, LogOrigin::Empty);
     history.use_cache(Rc::new(ChunkCache::new(2 << 20)));
     for page in (0..1024).map(PageId) {
         let found = block_on(history.page(page, point, point)).expect("readable");

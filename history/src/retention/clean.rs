@@ -16,7 +16,7 @@ const UPLOAD_STAYS_S: u64 = 3600;
 
 /// Returns the numbers of the run lists to retain: the newest, and every list that was the newest within the last hour.
 #[must_use]
-pub fn lists_that_stay(folder: &[ObjectInfo], now: u64) -> Vec<u64> {
+pub fn retained_lists(folder: &[ObjectInfo], now: u64) -> Vec<u64> {
     let list = |object: &ObjectInfo| match ObjectName::parse(&object.name) {
         Some(ObjectName::List { number }) => Some((number, object.modified)),
         _ => None,
@@ -68,7 +68,7 @@ pub async fn clean(
     // Decide from a single listing. Later lists name only runs that are retained here or that the listing does not show.
     let folder = archive.list(&group.folder()).await?.objects;
     let mut lists = BTreeMap::new();
-    for number in lists_that_stay(&folder, now) {
+    for number in retained_lists(&folder, now) {
         lists.insert(number, list::read(archive, group, number, &folder).await?);
     }
     let garbage = garbage(&folder, &lists, keeper, unfinished);
@@ -107,10 +107,10 @@ mod tests {
         let folder: Vec<_> = [(1, 0), (2, 100), (3, 9_000), (5, 9_100)]
             .map(|(number, modified)| object(ObjectName::List { number }, modified))
             .into();
-        assert_eq!(lists_that_stay(&folder, 9_200), [2, 3, 5]);
-        assert_eq!(lists_that_stay(&folder, 12_650), [3, 5]);
-        assert_eq!(lists_that_stay(&folder, 1_000_000), [5]);
-        assert!(lists_that_stay(&[], 0).is_empty());
+        assert_eq!(retained_lists(&folder, 9_200), [2, 3, 5]);
+        assert_eq!(retained_lists(&folder, 12_650), [3, 5]);
+        assert_eq!(retained_lists(&folder, 1_000_000), [5]);
+        assert!(retained_lists(&[], 0).is_empty());
     }
 
     #[test]

@@ -12,7 +12,7 @@ const BYTES_MAX: u64 = 1024 * 1024;
 
 /// An LSN that a retention mark keeps restorable.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Kept {
+pub struct RetentionMark {
     /// The retained LSN.
     pub point: Lsn,
     /// The human-readable reason for retaining the LSN.
@@ -28,17 +28,17 @@ pub async fn keep(
     point: Lsn,
     random: u64,
     why: &str,
-) -> Result<Kept, ArchiveError> {
+) -> Result<RetentionMark, ArchiveError> {
     let object = format!("{}/{}", volume_folder(cluster, volume), ObjectName::Keep { point, random });
     archive.create(&object, Bytes::copy_from_slice(why.as_bytes())).await?;
-    Ok(Kept { point, why: why.to_owned(), object })
+    Ok(RetentionMark { point, why: why.to_owned(), object })
 }
 
 /// Returns a volume's retention marks, sorted by LSN.
-pub async fn kept(
+pub async fn retention_marks(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),
-) -> Result<Vec<Kept>, ArchiveError> {
+) -> Result<Vec<RetentionMark>, ArchiveError> {
     let folder = volume_folder(cluster, volume);
     let mut kept = Vec::new();
     for found in archive.list(&folder).await?.objects {
@@ -46,7 +46,7 @@ pub async fn kept(
             let object = format!("{folder}/{}", found.name);
             let why = archive.whole(&object, found.bytes.min(BYTES_MAX)).await?;
             let why = String::from_utf8_lossy(&why[..why.len().min(WHY_MAX)]).into_owned();
-            kept.push(Kept { point, why, object });
+            kept.push(RetentionMark { point, why, object });
         }
     }
     kept.sort_by_key(|kept| kept.point);
@@ -54,7 +54,7 @@ pub async fn kept(
 }
 
 /// Deletes a retention mark. The LSN then remains restorable only while it is within the volume's retention window.
-pub async fn release(archive: &dyn Archive, kept: &Kept) -> Result<(), ArchiveError> {
+pub async fn release(archive: &dyn Archive, kept: &RetentionMark) -> Result<(), ArchiveError> {
     archive.delete(&kept.object).await
 }
 
@@ -69,14 +69,14 @@ mod tests {
     fn a_point_is_kept_until_it_is_released() {
         let (archive, of) = (MemoryArchive::new(), (ClusterId(1), VolumeId(2)));
         block_on(async {
-            assert_eq!(kept(&archive, of).await, Ok(Vec::new()));
+            assert_eq!(retention_marks(&archive, of).await, Ok(Vec::new()));
             let later = keep(&archive, of, Lsn(90), 1, "release 2").await.expect("kept");
             let earlier = keep(&archive, of, Lsn(40), 1, "volume \"tést\"").await.expect("kept");
-            assert_eq!(kept(&archive, of).await, Ok(vec![earlier.clone(), later.clone()]));
+            assert_eq!(retention_marks(&archive, of).await, Ok(vec![earlier.clone(), later.clone()]));
             let objects = archive.list(&volume_folder(of.0, of.1)).await.expect("listed").objects;
             assert_eq!(marks(&objects), [Lsn(40), Lsn(90)]);
             release(&archive, &earlier).await.expect("released");
-            assert_eq!(kept(&archive, of).await, Ok(vec![later]));
+            assert_eq!(retention_marks(&archive, of).await, Ok(vec![later]));
         });
     }
 }

@@ -12,8 +12,8 @@ mod pins;
 
 use sextant_redo::Lsn;
 
-pub use clean::{LIST_STAYS_S, clean, garbage, lists_that_stay};
-pub use keep::{Kept, keep, kept, release};
+pub use clean::{LIST_STAYS_S, clean, garbage, retained_lists};
+pub use keep::{RetentionMark, keep, release, retention_marks};
 pub use pins::{PIN_TEXT, expire_holds, pin, unpin};
 
 use crate::archive::ObjectInfo;
@@ -23,7 +23,7 @@ use crate::name::ObjectName;
 /// The LSNs of a volume that must remain restorable. `floor` and `points` must come from a single reply of the metadata service,
 /// which raises the floor before anything below it is deleted.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Needs {
+pub struct RetentionPolicy {
     /// This LSN and all later ones must remain restorable.
     pub floor: Lsn,
     /// Individual LSNs below the floor: named restore points, branch points, and retention marks.
@@ -42,7 +42,7 @@ pub fn marks(volume_folder: &[ObjectInfo]) -> Vec<Lsn> {
 
 /// Returns a copy of `list` without the runs and sweeps that `needs` does not require.
 #[must_use]
-pub fn retain(list: &List, needs: &Needs) -> List {
+pub fn retain(list: &List, needs: &RetentionPolicy) -> List {
     let floor = list.sweep_at(needs.floor);
     let points: Vec<_> = needs.points.iter().map(|point| (*point, list.sweep_at(*point))).collect();
     let needed = |run: &RunInfo| {
@@ -81,7 +81,8 @@ mod tests {
     }
 
     fn kept(floor: u64, points: &[u64]) -> Vec<u64> {
-        let needs = Needs { floor: Lsn(floor), points: points.iter().map(|point| Lsn(*point)).collect() };
+        let needs =
+            RetentionPolicy { floor: Lsn(floor), points: points.iter().map(|point| Lsn(*point)).collect() };
         retain(&list(), &needs).runs.iter().map(|run| run.from.0).collect()
     }
 
@@ -99,7 +100,7 @@ mod tests {
     #[test]
     fn points_below_the_floor_keep_what_they_need_alone() {
         assert_eq!(kept(95, &[25, 70]), [0, 10, 20, 40, 50, 60, 80, 90, 100, 110]);
-        let needs = Needs { floor: Lsn(95), points: vec![Lsn(70)] };
+        let needs = RetentionPolicy { floor: Lsn(95), points: vec![Lsn(70)] };
         assert_eq!(retain(&list(), &needs).sweeps.len(), 2);
     }
 
@@ -108,7 +109,7 @@ mod tests {
         let mut list = list();
         let old = list.runs[2..6].to_vec();
         assert!(list.replace(&old, run(20, 60)));
-        let kept = retain(&list, &Needs { floor: Lsn(64), points: Vec::new() });
+        let kept = retain(&list, &RetentionPolicy { floor: Lsn(64), points: Vec::new() });
         assert_eq!(kept.runs[0], run(20, 60));
     }
 
@@ -117,7 +118,7 @@ mod tests {
         let mut list = list();
         // The sweep began with an image-only run at the end of the previous run.
         list.runs.insert(4, run(40, 40));
-        let needs = Needs { floor: Lsn(64), points: Vec::new() };
+        let needs = RetentionPolicy { floor: Lsn(64), points: Vec::new() };
         assert_eq!(retain(&list, &needs).runs[0], run(40, 40));
         let old = list.runs[3..5].to_vec();
         assert!(list.replace(&old, RunInfo { folds: 1, ..run(30, 40) }));

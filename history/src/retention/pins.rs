@@ -6,7 +6,7 @@
 use bytes::Bytes;
 use sextant_redo::{ClusterId, Origin, VolumeId};
 
-use super::{Kept, keep, kept};
+use super::{RetentionMark, keep, retention_marks};
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
 use crate::name::{ObjectName, volume_folder};
 
@@ -47,9 +47,9 @@ pub async fn unpin(
     until: u64,
 ) -> Result<bool, ArchiveError> {
     let (folder, point) = (volume_folder(origin.cluster, origin.volume), origin.lsn);
-    let marks = kept(archive, (origin.cluster, origin.volume)).await?;
+    let marks = retention_marks(archive, (origin.cluster, origin.volume)).await?;
     let own = format!("{folder}/{}", ObjectName::Keep { point, random: tag(branch) });
-    let is_named = |mark: &&Kept| {
+    let is_named = |mark: &&RetentionMark| {
         mark.point == point && name.is_some_and(|name| mark.why == format!("{PIN_TEXT}{name}\""))
     };
     let Some(mark) = marks.iter().find(|mark| mark.object == own).or_else(|| marks.iter().find(is_named))
@@ -100,7 +100,7 @@ mod tests {
             for was_pinned in [true, false] {
                 assert_eq!(unpin(&archive, &origin, (one, Some("one")), 100).await, Ok(was_pinned));
             }
-            assert_eq!(kept(&archive, (cluster, volume)).await.expect("listed").len(), 1);
+            assert_eq!(retention_marks(&archive, (cluster, volume)).await.expect("listed").len(), 1);
             for (now, left) in [(100, 2), (101, 1)] {
                 expire_holds(&archive, (cluster, volume), &folder().await, now).await.expect("done");
                 assert_eq!(marks(&folder().await), vec![Lsn(70); left]);

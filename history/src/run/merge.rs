@@ -15,18 +15,18 @@ const SPAN: u64 = 256 * 1024;
 
 /// The result of one [`Merge::pull`]: an entry, a read request, or the end.
 #[derive(Debug)]
-pub enum Next {
+pub enum MergeStep {
     /// The next entry in order of page, LSN and kind. An image that several runs contain is returned once.
     Entry(Entry),
     /// Read this byte range and pass it to [`Merge::give`].
-    Read(Wanted),
+    Read(ReadRequest),
     /// All entries have been returned.
     End,
 }
 
 /// A byte range of a run that a merge needs to have read.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Wanted {
+pub struct ReadRequest {
     /// The index of the run among the merge's inputs.
     pub run: usize,
     /// The run's object name.
@@ -66,21 +66,21 @@ impl Merge {
     }
 
     /// Returns the next entry, or the read that is needed to produce it.
-    pub fn pull(&mut self) -> Result<Next, RunError> {
+    pub fn pull(&mut self) -> Result<MergeStep, RunError> {
         loop {
             while let Some(at) = self.hungry.pop() {
                 if let Some((object, range)) = self.parts[at].ask() {
-                    return Ok(Next::Read(Wanted { run: at, object, range }));
+                    return Ok(MergeStep::Read(ReadRequest { run: at, object, range }));
                 }
             }
-            let Some(Reverse((page, lsn, kind, at))) = self.heads.pop() else { return Ok(Next::End) };
+            let Some(Reverse((page, lsn, kind, at))) = self.heads.pop() else { return Ok(MergeStep::End) };
             let entry = self.waiting[at].take();
             self.advance(at)?;
             // Several sweeps may have archived the same image of an unchanged page.
             let again = kind == EntryKind::Image && self.last == Some((page, lsn, kind));
             if let Some(entry) = entry.filter(|_| !again) {
                 self.last = Some(entry.key());
-                return Ok(Next::Entry(entry));
+                return Ok(MergeStep::Entry(entry));
             }
         }
     }

@@ -37,7 +37,7 @@ pub use builder::RunBuilder;
 pub use entry::{Entry, EntryKind};
 pub use error::{RunError, RunFault, WriteError};
 pub use header::{RUN_HEADER, RunHeader, RunId};
-pub use merge::{Merge, Next, Wanted};
+pub use merge::{Merge, MergeStep, ReadRequest};
 pub use reader::{ReadError, Run};
 pub use tables::SecondAt;
 pub use times::{MICROS, SealTime, SealTimes};

@@ -6,7 +6,7 @@ use bytes::{Bytes, BytesMut};
 use sextant_redo::{Lsn, PageId};
 
 use super::entry::{self, CHUNK_MAX};
-use super::tables::{self, ChunkAt, TRAILER, Tables};
+use super::tables::{self, ChunkIndexEntry, TRAILER, Tables};
 use super::{Entry, RUN_HEADER, RunError, RunFault, RunHeader, RunId, SecondAt};
 use crate::archive::{Archive, ArchiveError};
 
@@ -196,7 +196,7 @@ impl Run {
 }
 
 /// Verifies, decompresses and decodes one chunk.
-fn unpack(chunk: &ChunkAt, packed: &[u8]) -> Result<Vec<Entry>, &'static str> {
+fn unpack(chunk: &ChunkIndexEntry, packed: &[u8]) -> Result<Vec<Entry>, &'static str> {
     if crc32c::crc32c(packed) != chunk.crc {
         return Err("a chunk's checksum does not match its bytes");
     }

@@ -28,7 +28,7 @@ const BLOCK_BYTES: usize = 85;
 
 /// A chunk table entry: the chunk's first page and LSN, its location, and its checksum.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct ChunkAt {
+pub(super) struct ChunkIndexEntry {
     pub(super) page: PageId,
     pub(super) lsn: Lsn,
     pub(super) offset: u64,
@@ -54,7 +54,7 @@ pub struct SecondAt {
 /// The chunk, page and time tables of a run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Tables {
-    pub(super) chunks: Vec<ChunkAt>,
+    pub(super) chunks: Vec<ChunkIndexEntry>,
     pages: Vec<PageBlock>,
     pub(super) times: Vec<SecondAt>,
 }
@@ -135,7 +135,7 @@ impl Tables {
         let tables = Tables {
             chunks: read(&mut reader, chunks, |r| {
                 let (page, lsn, offset) = (PageId(r.u64()?), Lsn(r.u64()?), r.u64()?);
-                Ok(ChunkAt { page, lsn, offset, bytes: r.u32()?, crc: r.u32()? })
+                Ok(ChunkIndexEntry { page, lsn, offset, bytes: r.u32()?, crc: r.u32()? })
             })
             .map_err(malformed)?,
             pages: read(&mut reader, pages, |r| {

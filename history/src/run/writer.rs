@@ -4,7 +4,7 @@ use bytes::Bytes;
 use sextant_redo::{Lsn, PageId};
 
 use super::entry::CHUNK;
-use super::tables::{ChunkAt, TABLES_MAX, Tables};
+use super::tables::{ChunkIndexEntry, TABLES_MAX, Tables};
 use super::{Entry, EntryKind, RUN_HEADER, RunHeader, RunId, SealTimes, SecondAt, WriteError};
 use crate::list::RunInfo;
 use crate::name::ObjectName;
@@ -82,7 +82,7 @@ impl RunWriter {
         let begins = self.chunk.is_empty();
         if begins {
             let (page, lsn, offset) = (entry.page, entry.lsn, self.taken + self.out.len() as u64);
-            self.tables.chunks.push(ChunkAt { page, lsn, offset, bytes: 0, crc: 0 });
+            self.tables.chunks.push(ChunkIndexEntry { page, lsn, offset, bytes: 0, crc: 0 });
         }
         let before = self.last.filter(|_| !begins).map_or(PageId(0), |(page, ..)| page);
         entry.put(before, &mut self.chunk);

@@ -7,9 +7,9 @@ use sextant_redo::{
 };
 
 use super::*;
-use crate::archive::{MemoryArchive, create_own};
+use crate::archive::{MemoryArchive, create_uniquely_named};
 use crate::fold::fold;
-use crate::list::{ABOUT_FORMAT, About, List, publish};
+use crate::list::{ABOUT_FORMAT, List, VolumeDescription, publish};
 use crate::name::Group;
 use crate::run::RunBuilder;
 use crate::testing::{block_on, group};
@@ -44,15 +44,23 @@ async fn archived(archive: &MemoryArchive, untimed: usize) -> [List; 2] {
         }
         let (run, bytes) = builder.finish(lsn, PageId(0)..PageId(0)).expect("a run");
         list.push(run.info(1, n as u64));
-        create_own(archive, &group.object(&run.info(1, n as u64).object), bytes).await.expect("stored");
+        create_uniquely_named(archive, &group.object(&run.info(1, n as u64).object), bytes)
+            .await
+            .expect("stored");
     }
     lists
 }
 
 async fn history(archive: &MemoryArchive, lists: [List; 2]) -> VolumeHistory<'_> {
     let (geometry, segments) = (Geometry { pages_per_pg: 64 }, Segments::Full);
-    let about =
-        About { format: ABOUT_FORMAT, name: "main".into(), geometry, segments, window_h: 24, origin: None };
+    let about = VolumeDescription {
+        format: ABOUT_FORMAT,
+        name: "main".into(),
+        geometry,
+        segments,
+        window_h: 24,
+        origin: None,
+    };
     let of = (group().cluster, group().segment.volume);
     assert_eq!(publish(archive, &of, 1, &about).await, Ok(true));
     for (pg, list) in (0..).zip(&lists) {

@@ -28,7 +28,7 @@ impl MetaClient {
     }
 
     /// Sends an administrative request, attributed to the operator if one is set and the leader supports the audit trail.
-    pub(super) async fn verb(&self, request: Request) -> Result<Reply> {
+    pub(super) async fn call_as_operator(&self, request: Request) -> Result<Reply> {
         let Some(operator) = &self.operator else { return self.call(&request).await };
         let signed = Request::By { who: operator.to_string(), request: Box::new(request.clone()) };
         match self.call(&signed).await {

@@ -18,7 +18,7 @@ impl MetaClient {
         origin: Origin,
     ) -> Result<VolumeInfo> {
         let request = Request::CreateBranch { name: name.to_owned(), geometry, segments, origin, encrypted };
-        volume_in(self.verb(request).await?).map(|volume| self.named(volume))
+        volume_in(self.call_as_operator(request).await?).map(|volume| self.named(volume))
     }
 
     /// Records that the branch's writer has copied every page, so that the origin is needed only for the branch's archive
@@ -34,7 +34,7 @@ impl MetaClient {
     /// volume up by name is not granted it after the swap ([`MetaClient::acquire_writer`]). A process that follows a volume's log
     /// by name must check the volume's ID.
     pub async fn exchange_names(&self, a: (VolumeId, VolumeEpoch), b: (VolumeId, VolumeEpoch)) -> Result<()> {
-        match self.verb(Request::ExchangeNames { a, b }).await? {
+        match self.call_as_operator(Request::ExchangeNames { a, b }).await? {
             Reply::Done => Ok(()),
             other => Err(unexpected(&other)),
         }

@@ -33,7 +33,7 @@ impl MetaClient {
     }
 
     async fn leaving(&self, request: Request) -> Result<()> {
-        match self.verb(request).await? {
+        match self.call_as_operator(request).await? {
             Reply::Done => Ok(()),
             other => Err(unexpected(&other)),
         }

@@ -15,7 +15,7 @@ impl MetaClient {
         let request = Request::ChangeMembers { change, dry_run };
         let answer = match dry_run {
             true => self.call(&request).await?,
-            false => self.verb(request).await?,
+            false => self.call_as_operator(request).await?,
         };
         match answer {
             Reply::Members(plan) => Ok(plan),

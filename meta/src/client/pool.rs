@@ -37,9 +37,9 @@ type Exchange = BoxFuture<'static, Result<Result<Reply>, String>>;
 
 /// The timed-out attempts of one call, by member, with their start times. Dropping this value closes their connections.
 #[derive(Default)]
-pub(super) struct Overdue(BTreeMap<SocketAddr, (Instant, Exchange)>);
+pub(super) struct TimedOutAttempts(BTreeMap<SocketAddr, (Instant, Exchange)>);
 
-impl Overdue {
+impl TimedOutAttempts {
     /// Lets the attempts finish in the background, so that their connections return to the pool.
     pub(super) fn finish_later(self) {
         for (began, exchange) in self.0.into_values() {
@@ -68,7 +68,7 @@ pub(super) struct Pool {
     /// The name under which each volume was looked up.
     names: Mutex<BTreeMap<VolumeId, String>>,
     /// When a storage node in this process last reported its disk usage.
-    room_told: Mutex<Option<Instant>>,
+    last_disk_report: Mutex<Option<Instant>>,
     state: Mutex<State>,
 }
 
@@ -121,7 +121,7 @@ impl Pool {
             cluster_level: AtomicU16::default(),
             registered: Mutex::default(),
             names: Mutex::default(),
-            room_told: Mutex::default(),
+            last_disk_report: Mutex::default(),
             state: Mutex::default(),
         }
     }
@@ -130,8 +130,8 @@ impl Pool {
         self.names.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn room_told(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.room_told.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn last_disk_report(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.last_disk_report.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -156,7 +156,7 @@ impl Pool {
 
     /// Records that `asked` is not the leader, and that `leader` is, if known. A reply without a hint does not erase a newer hint
     /// about another member.
-    pub(super) fn follow(&self, asked: SocketAddr, leader: Option<SocketAddr>) {
+    pub(super) fn record_leader_hint(&self, asked: SocketAddr, leader: Option<SocketAddr>) {
         let mut state = self.state();
         if leader.is_some() || state.leader == Some(asked) {
             state.leader = leader;
@@ -177,7 +177,7 @@ impl Pool {
         addr: SocketAddr,
         request: &Request,
         limit: Instant,
-        overdue: &mut Overdue,
+        overdue: &mut TimedOutAttempts,
     ) -> Attempt {
         let earlier = overdue.0.remove(&addr).filter(|(began, _)| began.elapsed() < OVERDUE_FOR);
         let (began, mut exchange) = match earlier {

@@ -6,7 +6,7 @@ use sextant_redo::{VolumeEpoch, VolumeId};
 
 use super::{MetaClient, unexpected};
 use crate::api::{Reply, Request};
-use crate::{Attended, Candidate, Engines, Result, Switchover, WriterInfo};
+use crate::{Candidate, CandidateReply, Engines, Result, Switchover, WriterInfo};
 
 /// The attempt timeout for long polls. The leader answers them within half of this time.
 const ATTENDED: Duration = Duration::from_secs(1);
@@ -15,11 +15,11 @@ impl MetaClient {
     /// Long-polls as a candidate to become a volume's writer. Returns when there is news, or after at most half a second, so call
     /// it in a loop. Fails with [`crate::MetaError::NotKnownYet`] if the leader runs an older build; use
     /// [`MetaClient::acquire_writer`] then. The other errors are the same as for that method.
-    pub async fn attend(&self, candidate: &Candidate) -> Result<Attended> {
+    pub async fn attend(&self, candidate: &Candidate) -> Result<CandidateReply> {
         let client = self.with_attempts_of(ATTENDED);
         match client.call(&Request::Attend(candidate.clone())).await? {
-            Reply::Attended(Attended::Granted(grant)) => {
-                self.accept(&candidate.instance, grant).await.map(Attended::Granted)
+            Reply::Attended(CandidateReply::Granted(grant)) => {
+                self.accept(&candidate.instance, grant).await.map(CandidateReply::Granted)
             }
             Reply::Attended(told) => Ok(told),
             other => Err(unexpected(&other)),
@@ -84,7 +84,7 @@ impl MetaClient {
         dry_run: bool,
     ) -> Result<Switchover> {
         let request = Request::SwitchOver { volume, to: to.map(ToOwned::to_owned), force, dry_run };
-        match self.verb(request).await? {
+        match self.call_as_operator(request).await? {
             Reply::Switchover(planned) => Ok(planned),
             other => Err(unexpected(&other)),
         }

@@ -19,12 +19,12 @@ impl MetaClient {
     ) -> Result<VolumeInfo> {
         let request =
             Request::CreateFollower { name: name.to_owned(), geometry, segments, follows, encrypted };
-        volume_in(self.verb(request).await?).map(|volume| self.named(volume))
+        volume_in(self.call_as_operator(request).await?).map(|volume| self.named(volume))
     }
 
     /// Changes a volume's cross-region replication state. Fails with [`crate::MetaError::Fenced`] if the change comes from an
     /// engine whose epoch has been superseded.
     pub async fn change_region(&self, volume: VolumeId, change: RegionChange) -> Result<VolumeInfo> {
-        volume_in(self.verb(Request::Region { volume, change }).await?)
+        volume_in(self.call_as_operator(Request::Region { volume, change }).await?)
     }
 }

@@ -46,11 +46,11 @@ impl Leader {
         }
     }
 
-    fn free(&self) -> Result<Free<'static>, Duration> {
+    fn free(&self) -> Result<EndedLease<'static>, Duration> {
         self.promotions.free(&self.leases, V, (self.epoch, self.holder), self.now)
     }
 
-    fn turn(&self, name: &str) -> Option<Turn> {
+    fn turn(&self, name: &str) -> Option<PromotionDecision> {
         self.free().ok().map(|free| self.promotions.turn(V, name, free, self.now))
     }
 
@@ -68,7 +68,7 @@ impl Leader {
         let free = self.free();
         let is_resumed =
             free.is_err() && self.holder == Some(name) && self.promotions.resumes(V, name, self.now);
-        if !is_resumed && self.turn(name) != Some(Turn::Yours) {
+        if !is_resumed && self.turn(name) != Some(PromotionDecision::Yours) {
             return false;
         }
         if !is_resumed {
@@ -93,7 +93,7 @@ impl Leader {
                 if self.look(name) {
                     return (name, self.now - began);
                 }
-                if self.turn(name) == Some(Turn::TellAnew) {
+                if self.turn(name) == Some(PromotionDecision::TellAnew) {
                     // The time since a candidate last heard from the writer grows as the test clock advances.
                     let unheard_ms = standing.unheard_ms.map(|_| (self.now - began).as_millis() as u64);
                     self.attends(name, Standing { unheard_ms, ..*standing });
@@ -113,11 +113,18 @@ fn a_running_lease_keeps_everybody_out_and_the_lowest_tier_follows() {
     leader.now += LEASE - ms(1);
     assert_eq!(leader.free(), Err(ms(1)));
     leader.now += ms(1);
-    assert_eq!(leader.turn("b"), Some(Turn::TellAnew), "what was said before counts for nothing");
+    assert_eq!(
+        leader.turn("b"),
+        Some(PromotionDecision::TellAnew),
+        "what was said before counts for nothing"
+    );
     let word = leader.attends("b", tier(2));
-    assert!(matches!(leader.turn("b"), Some(Turn::Later(_))), "a better one has not said anything yet");
+    assert!(
+        matches!(leader.turn("b"), Some(PromotionDecision::Later(_))),
+        "a better one has not said anything yet"
+    );
     leader.attends("a", tier(0));
-    assert!(matches!(leader.turn("b"), Some(Turn::Later(_))));
+    assert!(matches!(leader.turn("b"), Some(PromotionDecision::Later(_))));
     leader.promotions.left(V, "b", word);
     assert!(leader.look("a"));
     assert_eq!(leader.promotions.takeover(V), Some("a follows w after epoch 1: lease lapsed"));
@@ -130,7 +137,7 @@ fn a_better_one_that_is_gone_is_not_waited_for() {
     leader.now += LEASE;
     leader.promotions.answered(V, "a", word, leader.now);
     leader.attends("b", tier(1));
-    assert_eq!(leader.turn("b"), Some(Turn::Later(leader.now + RETURN)));
+    assert_eq!(leader.turn("b"), Some(PromotionDecision::Later(leader.now + RETURN)));
     leader.now += RETURN;
     assert!(leader.look("b"));
 }
@@ -146,10 +153,10 @@ fn the_most_log_wins_in_a_tier_and_who_hears_a_writer_waits() {
     leader.attends("c", follows(30, 50));
     assert_eq!(
         leader.turn("c"),
-        Some(Turn::Later(leader.now + ms(100))),
+        Some(PromotionDecision::Later(leader.now + ms(100))),
         "the writer lives, cut off from here"
     );
-    assert!(matches!(leader.turn("a"), Some(Turn::Later(_))));
+    assert!(matches!(leader.turn("a"), Some(PromotionDecision::Later(_))));
     assert!(leader.look("b"));
 }
 
@@ -159,8 +166,8 @@ fn the_one_that_was_named_comes_first_and_not_for_ever() {
         let mut leader = Leader::new("w");
         leader.attends("a", tier(0));
         leader.promotions.wishes(V, (leader.epoch, "d"), false, leader.now);
-        assert_eq!(leader.promotions.wish(V, leader.epoch, leader.now), Wish::HandOver("d"));
-        assert_eq!(leader.promotions.wish(V, VolumeEpoch(2), leader.now), Wish::None);
+        assert_eq!(leader.promotions.wish(V, leader.epoch, leader.now), SwitchoverRequest::HandOver("d"));
+        assert_eq!(leader.promotions.wish(V, VolumeEpoch(2), leader.now), SwitchoverRequest::None);
         leader.promotions.gives_back(V, (leader.epoch, "w"), Some("d"), leader.now);
         leader.holder = None;
         leader.now += ms(5);
@@ -181,10 +188,10 @@ fn the_one_that_was_named_comes_first_and_not_for_ever() {
 fn a_writer_that_does_not_answer_is_forced() {
     let mut leader = Leader::new("w");
     leader.promotions.wishes(V, (leader.epoch, "b"), true, leader.now);
-    assert_eq!(leader.promotions.wish(V, leader.epoch, leader.now), Wish::HandOver("b"));
+    assert_eq!(leader.promotions.wish(V, leader.epoch, leader.now), SwitchoverRequest::HandOver("b"));
     leader.now += FORCE;
     leader.leases.renewed(V, leader.epoch, leader.now);
-    assert_eq!(leader.promotions.wish(V, leader.epoch, leader.now), Wish::Force("b"));
+    assert_eq!(leader.promotions.wish(V, leader.epoch, leader.now), SwitchoverRequest::Force("b"));
     leader.now += LEASE;
     leader.attends("a", tier(0));
     leader.attends("b", tier(1));
@@ -198,7 +205,7 @@ fn a_writer_that_storage_hears_is_replaced_only_by_force() {
     let mut leader = Leader::new("w");
     for _ in 0..100 {
         leader.now += ms(100);
-        leader.promotions.writers(V).commits(leader.epoch, LEASE, leader.now);
+        leader.promotions.writers(V).record_commit_report(leader.epoch, LEASE, leader.now);
         leader.attends("b", tier(0));
         assert!(!leader.look("b") && !leader.asks("old"));
     }
@@ -209,11 +216,11 @@ fn a_writer_that_storage_hears_is_replaced_only_by_force() {
 #[test]
 fn a_failover_waits_for_the_back_off_and_for_a_late_leader() {
     let mut leader = Leader::new("w");
-    leader.promotions.writers(V).renews(leader.epoch, LEASE, leader.now - ms(400));
-    leader.promotions.writers(V).renews(leader.epoch, LEASE, leader.now);
+    leader.promotions.writers(V).record_renewal(leader.epoch, LEASE, leader.now - ms(400));
+    leader.promotions.writers(V).record_renewal(leader.epoch, LEASE, leader.now);
     leader.now += LEASE;
     assert_eq!(leader.free(), Err(ms(1200)));
-    leader.promotions.excuse(V, leader.now + ms(2000));
+    leader.promotions.delay_failover_until(V, leader.now + ms(2000));
     assert_eq!(leader.free(), Err(ms(2000)));
     leader.now += ms(2000);
     assert_eq!(leader.contest(&[("b", tier(0))]), ("b", ms(0)));

@@ -90,7 +90,7 @@ impl Disk {
 
     /// Opens the store on a custom backend, for fault injection.
     #[cfg(test)]
-    pub(super) fn over(backend: impl redb::StorageBackend) -> io::Result<Disk> {
+    pub(super) fn with_backend(backend: impl redb::StorageBackend) -> io::Result<Disk> {
         Disk::start(builder().create_with_backend(backend).map_err(io::Error::other)?)
     }
 
@@ -118,12 +118,18 @@ impl Disk {
     }
 
     /// Marks the file as requiring feature `level`, before any write that is queued later.
-    pub(super) fn require(&self, level: Level) -> io::Result<()> {
+    pub(super) fn require_level(&self, level: Level) -> io::Result<()> {
         let mut known = self.level.lock().unwrap_or_else(PoisonError::into_inner);
         if level > *known {
             *known = level;
-            self.submit(Write::Put(fact::LEVEL, seal(fact::LEVEL.as_bytes(), &level)?), |_| ());
-            self.submit(Write::Put(fact::FORMAT, seal(fact::FORMAT.as_bytes(), &FORMAT_WITH_LEVEL)?), |_| ());
+            self.submit(
+                Write::Put(fact::LEVEL, encode_with_checksum(fact::LEVEL.as_bytes(), &level)?),
+                |_| (),
+            );
+            self.submit(
+                Write::Put(fact::FORMAT, encode_with_checksum(fact::FORMAT.as_bytes(), &FORMAT_WITH_LEVEL)?),
+                |_| (),
+            );
         }
         Ok(())
     }
@@ -178,7 +184,7 @@ fn builder() -> redb::Builder {
 }
 
 /// Encodes a value for storage under `key`: a checksum followed by JSON.
-pub(super) fn seal(key: &[u8], value: &impl Serialize) -> io::Result<Vec<u8>> {
+pub(super) fn encode_with_checksum(key: &[u8], value: &impl Serialize) -> io::Result<Vec<u8>> {
     let mut out = vec![0; 4];
     serde_json::to_writer(&mut out, value)?;
     let crc = crc32c::crc32c_append(crc32c::crc32c(key), &out[4..]);

@@ -22,7 +22,7 @@ use super::wire::{APPEND, Envelope, PRE_VOTE, Refusal, SNAPSHOT, SnapshotEnd, TR
 use super::{Raft, Store, Types};
 use crate::lease::Moment;
 use crate::metrics::METRICS;
-use crate::overload::{PROBE, Scheduling};
+use crate::overload::{PROBE, SchedulingDelay};
 use crate::state::{Applied, Command, MetaState};
 use crate::{MetaError, Result};
 
@@ -73,7 +73,7 @@ pub(crate) struct Group {
     pub(super) directory: Directory,
     store: Store,
     levels: PeerLevels,
-    scheduling: Arc<Mutex<Scheduling>>,
+    scheduling: Arc<Mutex<SchedulingDelay>>,
     pub(super) raft: Raft,
 }
 
@@ -92,21 +92,21 @@ impl Group {
     }
 
     /// Locks and returns the record of this process's scheduling delay.
-    pub(crate) fn scheduling(&self) -> MutexGuard<'_, Scheduling> {
+    pub(crate) fn scheduling(&self) -> MutexGuard<'_, SchedulingDelay> {
         self.scheduling.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Runs forever: measures this process's scheduling delay, postpones elections accordingly, and sends heartbeats while this
     /// member leads.
-    pub(crate) async fn keep_time(&self, now: impl Fn() -> Moment) {
+    pub(crate) async fn run_timers(&self, now: impl Fn() -> Moment) {
         let mut probes = 0_u32;
         loop {
             let due = now() + PROBE;
             tokio::time::sleep(PROBE).await;
             let may_stand = {
                 let (mut scheduling, now) = (self.scheduling(), now());
-                scheduling.probed(now.saturating_sub(due), now);
-                scheduling.may_stand()
+                scheduling.record_probe(now.saturating_sub(due), now);
+                scheduling.may_start_election()
             };
             self.raft.runtime_config().elect(may_stand);
             probes = probes.wrapping_add(1);
@@ -169,7 +169,7 @@ impl Group {
     }
 
     /// Checks that every member has recently reported support for `level`. The error names a member that has not, and why.
-    pub(crate) fn members_know(&self, level: Level) -> Result<(), String> {
+    pub(crate) fn check_members_support(&self, level: Level) -> Result<(), String> {
         self.others_know(level, None)
     }
 
@@ -184,7 +184,7 @@ impl Group {
             .nodes()
             .map(|(id, _)| *id)
             .filter(|id| *id != self.id && Some(*id) != excused);
-        let mut behind = others.filter_map(|id| Some((id, self.levels.behind(id, level)?)));
+        let mut behind = others.filter_map(|id| Some((id, self.levels.unsupported_reason(id, level)?)));
         behind.next().map_or(Ok(()), |(id, why)| Err(format!("metadata member {id} {why}")))
     }
 
@@ -262,7 +262,7 @@ impl Group {
 
     /// Handles a Raft RPC from a peer at feature `level`, and returns the reply's payload. `bulk` holds the snapshot parts that
     /// preceded the RPC.
-    pub(crate) async fn answer(&self, kind: u8, level: Level, payload: &[u8], bulk: Vec<u8>) -> Vec<u8> {
+    pub(crate) async fn handle_rpc(&self, kind: u8, level: Level, payload: &[u8], bulk: Vec<u8>) -> Vec<u8> {
         let used = self.store.read(MetaState::log_level);
         if level < used {
             // `Malformed` is the only refusal with free text that every build can log.
@@ -369,7 +369,7 @@ pub(super) fn too_old(level: Level, used: Level) -> String {
 }
 
 /// Returns the reply to any RPC that arrives before this member has started Raft.
-pub(crate) fn starting() -> Vec<u8> {
+pub(crate) fn starting_reply() -> Vec<u8> {
     reply::<()>(Err(Refusal::Starting))
 }
 

@@ -20,12 +20,12 @@ pub(super) struct PeerLevels(Arc<Mutex<BTreeMap<u64, (Level, Instant)>>>);
 
 impl PeerLevels {
     /// Records a reply from `member` at feature `level`.
-    pub(super) fn heard(&self, member: u64, level: Level) {
+    pub(super) fn record_reply(&self, member: u64, level: Level) {
         self.lock().insert(member, (level, Instant::now()));
     }
 
     /// Returns the reason why `member` is not known to support `level`, or `None` if it is.
-    pub(super) fn behind(&self, member: u64, level: Level) -> Option<String> {
+    pub(super) fn unsupported_reason(&self, member: u64, level: Level) -> Option<String> {
         match self.lock().get(&member) {
             Some((known, at)) if at.elapsed() < FRESH => {
                 (*known < level).then(|| format!("runs a build that knows level {known}"))

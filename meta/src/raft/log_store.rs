@@ -13,7 +13,7 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
 use openraft::{EntryPayload, OptionalSend, RaftLogReader};
 
-use super::disk::{Disk, Write, fact, seal};
+use super::disk::{Disk, Write, encode_with_checksum, fact};
 use super::{Entry, LogId, Types, Vote};
 
 /// Raft's log storage. Clones share state.
@@ -123,7 +123,7 @@ impl RaftLogStorage<Types> for LogStore {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
-        self.disk.write(Write::Put(fact::VOTE, seal(fact::VOTE.as_bytes(), vote)?)).await?;
+        self.disk.write(Write::Put(fact::VOTE, encode_with_checksum(fact::VOTE.as_bytes(), vote)?)).await?;
         self.change().vote = Some(*vote);
         Ok(())
     }
@@ -132,7 +132,7 @@ impl RaftLogStorage<Types> for LogStore {
     /// state is merely older after the restart, and no reply is sent until ReadIndex has caught up.
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         self.change().committed = committed;
-        let sealed = seal(fact::COMMITTED.as_bytes(), &committed)?;
+        let sealed = encode_with_checksum(fact::COMMITTED.as_bytes(), &committed)?;
         self.disk.submit(Write::Put(fact::COMMITTED, sealed), |_| ());
         Ok(())
     }
@@ -151,9 +151,9 @@ impl RaftLogStorage<Types> for LogStore {
         for entry in entries {
             let index = entry.log_id.index;
             if let EntryPayload::Normal(command) = &entry.payload {
-                self.disk.require(command.level())?;
+                self.disk.require_level(command.level())?;
             }
-            sealed.push((index, seal(&index.to_be_bytes(), &entry)?));
+            sealed.push((index, encode_with_checksum(&index.to_be_bytes(), &entry)?));
             fresh.push((index, entry));
         }
         self.change().entries.extend(fresh);
@@ -173,6 +173,6 @@ impl RaftLogStorage<Types> for LogStore {
             cache.purged = cache.purged.max(Some(upto));
             cache.entries = cache.entries.split_off(&(upto.index + 1));
         }
-        self.disk.write(Write::Purge(upto.index, seal(fact::PURGED.as_bytes(), &upto)?)).await
+        self.disk.write(Write::Purge(upto.index, encode_with_checksum(fact::PURGED.as_bytes(), &upto)?)).await
     }
 }

@@ -16,7 +16,7 @@ use openraft::{EntryPayload, OptionalSend};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::disk::{Disk, Write, fact, seal};
+use super::disk::{Disk, Write, encode_with_checksum, fact};
 use super::{LogId, Membership, SnapshotMeta, Types};
 use crate::api::StateCopy;
 use crate::state::{Applied, MetaState, Outcome};
@@ -78,7 +78,7 @@ impl Machine {
     }
 
     /// Replaces this member's older state with a copy of another member's.
-    pub(super) async fn take(&mut self, copy: StateCopy) -> io::Result<()> {
+    pub(super) async fn install_state_copy(&mut self, copy: StateCopy) -> io::Result<()> {
         let meta = serde_json::from_value(copy.meta)?;
         self.install_snapshot(&meta, serde_json::to_vec(&copy.state)?).await
     }
@@ -98,7 +98,7 @@ impl Machine {
 
     /// Writes a snapshot durably, unless a newer one is already stored or queued.
     async fn store(&self, snapshot: &Stored) -> io::Result<()> {
-        self.store_sealed(snapshot, seal(fact::SNAPSHOT.as_bytes(), snapshot)?).await
+        self.store_sealed(snapshot, encode_with_checksum(fact::SNAPSHOT.as_bytes(), snapshot)?).await
     }
 
     async fn store_sealed(&self, snapshot: &Stored, sealed: Vec<u8>) -> io::Result<()> {
@@ -109,7 +109,7 @@ impl Machine {
                 return Ok(());
             }
             *stored = snapshot.meta.last_log_id;
-            self.disk.require(snapshot.state.log_level())?;
+            self.disk.require_level(snapshot.state.log_level())?;
             // Queue the write under the lock, so that snapshots reach the disk in the order in which they were compared.
             self.disk.write(Write::Put(fact::SNAPSHOT, sealed))
         };
@@ -129,7 +129,7 @@ impl Current {
     ) -> Outcome {
         self.applied = Some(id);
         match payload {
-            EntryPayload::Normal(command) => self.state.apply_briefly(id.index, command),
+            EntryPayload::Normal(command) => self.state.apply_without_volume_info(id.index, command),
             EntryPayload::Membership(membership) => {
                 self.membership = Membership::new(Some(id), membership.clone());
                 Outcome(Ok(Applied::Done))
@@ -196,7 +196,11 @@ impl RaftSnapshotBuilder<Types> for Builder {
         let stored = Stored { meta: self.copy.meta(), state: std::mem::take(&mut self.copy.state) };
         // Encoding a large state takes long, and heartbeats must not wait for it.
         let encode = move || -> io::Result<_> {
-            Ok((serde_json::to_vec(&stored.state)?, seal(fact::SNAPSHOT.as_bytes(), &stored)?, stored))
+            Ok((
+                serde_json::to_vec(&stored.state)?,
+                encode_with_checksum(fact::SNAPSHOT.as_bytes(), &stored)?,
+                stored,
+            ))
         };
         let (snapshot, sealed, stored) =
             tokio::task::spawn_blocking(encode).await.map_err(io::Error::other)??;

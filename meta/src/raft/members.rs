@@ -8,7 +8,7 @@ use openraft::{BasicNode, ChangeMembers};
 
 use super::Group;
 use super::group::WAIT;
-use crate::regroup::{Grouped, Step};
+use crate::regroup::{MembershipStatus, Step};
 use crate::{MetaError, Result};
 
 /// A member counts as alive for this long after its last reply.
@@ -21,9 +21,9 @@ const BEHIND_MAX: u64 = 100;
 pub(crate) struct RaftMember {
     /// The member's most likely address.
     pub(crate) addr: SocketAddr,
-    pub(crate) votes: bool,
+    pub(crate) is_voter: bool,
     /// The number of log entries by which the member lags. Known only at the leader.
-    pub(crate) lacks: Option<u64>,
+    pub(crate) lag_entries: Option<u64>,
 }
 
 impl Group {
@@ -38,13 +38,13 @@ impl Group {
         };
         let member = |(id, node): (&u64, &BasicNode)| {
             let addr = self.directory.addresses(*id, Some(&node.addr)).first().copied()?;
-            Some((*id, RaftMember { addr, votes: voters.contains(id), lacks: lacks(id) }))
+            Some((*id, RaftMember { addr, is_voter: voters.contains(id), lag_entries: lacks(id) }))
         };
         metrics.membership_config.nodes().filter_map(member).collect()
     }
 
     /// Returns the group's current membership in the form that [`crate::regroup`] needs.
-    pub(crate) fn grouped(&self) -> Grouped {
+    pub(crate) fn membership_status(&self) -> MembershipStatus {
         let members = self.members();
         let those = |wanted: &dyn Fn(u64, &RaftMember) -> bool| {
             members
@@ -53,13 +53,13 @@ impl Group {
                 .map(|(id, _)| *id)
                 .collect::<BTreeSet<u64>>()
         };
-        Grouped {
+        MembershipStatus {
             leader: self.id,
-            voters: those(&|_, member| member.votes),
-            learners: those(&|_, member| !member.votes),
+            voters: those(&|_, member| member.is_voter),
+            learners: those(&|_, member| !member.is_voter),
             is_joint: self.metrics().membership_config.membership().get_joint_config().len() > 1,
             up_to_date: those(&|id, member| {
-                id == self.id || member.lacks.is_some_and(|lacks| lacks <= BEHIND_MAX)
+                id == self.id || member.lag_entries.is_some_and(|lacks| lacks <= BEHIND_MAX)
             }),
             alive: those(&|id, _| self.silence(id) < ALIVE),
         }
@@ -70,25 +70,25 @@ impl Group {
         // `retain` is false for removals, so that a removed voter does not stay on as a learner.
         let (change, retain) = match step {
             Step::Finish => (ChangeMembers::AddVoterIds(BTreeSet::new()), false),
-            Step::Learn(id) => {
+            Step::AddLearner(id) => {
                 let addresses = self.directory.addresses(id, None);
                 let addr = addresses
                     .first()
                     .ok_or_else(|| MetaError::refused(format!("member {id} has no address")))?;
                 (ChangeMembers::AddNodes(BTreeMap::from([(id, BasicNode::new(addr))])), true)
             }
-            Step::Vote { new, old } => {
-                let voters = crate::regroup::votes_after(&self.grouped().voters, Some(new), old);
+            Step::PromoteToVoter { new, old } => {
+                let voters = crate::regroup::voters_after(&self.membership_status().voters, Some(new), old);
                 (ChangeMembers::ReplaceAllVoters(voters), false)
             }
-            Step::Drop(id) if self.grouped().voters.contains(&id) => {
+            Step::Drop(id) if self.membership_status().voters.contains(&id) => {
                 (ChangeMembers::RemoveVoters(BTreeSet::from([id])), false)
             }
             Step::Drop(id) => (ChangeMembers::RemoveNodes(BTreeSet::from([id])), false),
             Step::HandOver(to) => {
                 return self.raft.trigger().transfer_leader(to).await.map_err(MetaError::unavailable);
             }
-            Step::Settle => return Ok(()),
+            Step::RecordComplete => return Ok(()),
         };
         self.change(change, retain).await
     }

@@ -203,7 +203,7 @@ impl Peer {
             )));
         }
         *known = Some(reply.level);
-        self.levels.heard(self.to, reply.level);
+        self.levels.record_reply(self.to, reply.level);
         Ok(reply.payload.to_vec())
     }
 

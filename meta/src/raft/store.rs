@@ -7,7 +7,7 @@ use std::path::Path;
 use sextant_redo::Level;
 use tokio::sync::watch;
 
-use super::disk::{Disk, FORMAT, FORMAT_WITH_LEVEL, Write, fact, seal};
+use super::disk::{Disk, FORMAT, FORMAT_WITH_LEVEL, Write, encode_with_checksum, fact};
 use super::log_store::LogStore;
 use super::machine::Machine;
 use crate::api::StateCopy;
@@ -87,7 +87,7 @@ impl Store {
     /// Repairs a gap by installing another member's state, which must reach at least the end of the gap. This member's vote and
     /// acknowledged entries are preserved.
     pub(crate) async fn take_state(&self, copy: StateCopy) -> Result<()> {
-        self.machine.clone().take(copy).await.map_err(MetaError::fatal)
+        self.machine.clone().install_state_copy(copy).await.map_err(MetaError::fatal)
     }
 
     /// Runs `read` on this member's local state, which may lag behind the group's. `read` must be quick.
@@ -102,5 +102,5 @@ impl Store {
 }
 
 async fn put(disk: &Disk, key: &'static str, value: &impl serde::Serialize) -> io::Result<()> {
-    disk.write(Write::Put(key, seal(key.as_bytes(), value)?)).await
+    disk.write(Write::Put(key, encode_with_checksum(key.as_bytes(), value)?)).await
 }

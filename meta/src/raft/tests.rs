@@ -17,7 +17,7 @@ use redb::{ReadableTable, StorageBackend, TableDefinition};
 use sextant_redo::{ClusterId, Level};
 use tempfile::TempDir;
 
-use super::disk::{Disk, Write, seal};
+use super::disk::{Disk, Write, encode_with_checksum};
 use super::log_store::LogStore;
 use super::machine::Machine;
 use super::{Entry, Group, LogId, Store, Types, Vote};
@@ -220,7 +220,7 @@ pub(crate) async fn lose_state(path: &Path) {
         }
     };
     let last = disk.fact::<Option<LogId>>("committed").unwrap().flatten().unwrap();
-    let sealed = seal(b"purged", &last).unwrap();
+    let sealed = encode_with_checksum(b"purged", &last).unwrap();
     disk.write(Write::Purge(last.index, sealed)).await.unwrap();
     assert!(disk.fact::<serde_json::Value>("snapshot").unwrap().is_none());
     drop(disk);
@@ -332,14 +332,14 @@ impl StorageBackend for Faulty {
 
 /// Returns an empty store on a disk where each flush takes `flush`.
 pub(crate) async fn slow_store(id: u64, flush: Duration) -> Store {
-    Store::over(Disk::over(Faulty { flush, ..Faulty::default() }).unwrap(), id).await.unwrap()
+    Store::over(Disk::with_backend(Faulty { flush, ..Faulty::default() }).unwrap(), id).await.unwrap()
 }
 
 #[tokio::test]
 async fn a_failed_flush_fails_everything_after_it_and_is_told() {
     let backend = Faulty::default();
     let broken = Arc::clone(&backend.broken);
-    let disk = Disk::over(backend).unwrap();
+    let disk = Disk::with_backend(backend).unwrap();
     let mut failed = disk.failed();
     let mut log = LogStore::open(disk).unwrap();
     log.blocking_append([entry(1, 1)]).await.unwrap();
@@ -355,7 +355,7 @@ async fn a_failed_flush_fails_everything_after_it_and_is_told() {
 async fn a_failed_flush_stops_the_member() {
     let backend = Faulty::default();
     let broken = Arc::clone(&backend.broken);
-    let store = Store::over(Disk::over(backend).unwrap(), 1).await.unwrap();
+    let store = Store::over(Disk::with_backend(backend).unwrap(), 1).await.unwrap();
     let peers = BTreeMap::from([(1, SocketAddr::from(([127, 0, 0, 1], 1)))]);
     let group = Group::start(1, peers, store).await.unwrap();
     group.initialize().await.unwrap();

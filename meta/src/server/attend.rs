@@ -10,10 +10,10 @@ use super::Member;
 use super::requests::unexpected;
 use crate::api::Reply;
 use crate::lease::Moment;
-use crate::promotion::{Free, TIER_MAX, Turn, Wish};
+use crate::promotion::{EndedLease, PromotionDecision, SwitchoverRequest, TIER_MAX};
 use crate::raft::Group;
-use crate::state::{Applied, Command, Known};
-use crate::{Attended, Candidate, Grant, MetaError, Result, Standby, Switchover, WriterInfo};
+use crate::state::{Applied, Command, VolumeAtEpoch};
+use crate::{Candidate, CandidateReply, Grant, MetaError, Result, Standby, Switchover, WriterInfo};
 
 /// The maximum time that a long poll is held open, so that the candidate notices an unresponsive leader.
 const HANG: Duration = Duration::from_millis(500);
@@ -21,14 +21,14 @@ const HANG: Duration = Duration::from_millis(500);
 /// The next action of a candidate's long-poll request.
 enum Step<'a> {
     /// Propose a grant. Holds the ended lease, or `None` if the candidate already holds the lease.
-    Take(Option<Free<'a>>),
+    Take(Option<EndedLease<'a>>),
     Wait(Duration),
     TellAnew,
 }
 
 /// A guard for a candidate's open long poll. If it is dropped without a reply, the connection is gone and the candidate is
 /// removed.
-struct Here<'a> {
+struct LongPollGuard<'a> {
     member: &'a Member,
     volume: VolumeId,
     instance: &'a str,
@@ -36,21 +36,21 @@ struct Here<'a> {
     is_answered: bool,
 }
 
-impl Here<'_> {
-    fn answer(mut self, told: Attended) -> Result<Reply> {
+impl LongPollGuard<'_> {
+    fn answer(mut self, told: CandidateReply) -> Result<Reply> {
         self.is_answered = true;
         Ok(Reply::Attended(told))
     }
 }
 
-impl Drop for Here<'_> {
+impl Drop for LongPollGuard<'_> {
     fn drop(&mut self) {
         let now = self.member.now();
         if self.is_answered {
             self.member.promotions().answered(self.volume, self.instance, self.word, now);
         } else if self.member.promotions().left(self.volume, self.instance, self.word) {
             // Remove the standby immediately, so that clients are routed elsewhere even while the engine is still shutting down.
-            self.member.presence().waits_no_longer(self.volume, self.instance);
+            self.member.presence().remove_standby(self.volume, self.instance);
         }
         self.member.attending.notify_waiters();
     }
@@ -58,7 +58,12 @@ impl Drop for Here<'_> {
 
 impl Member {
     /// Holds a candidate's long-poll request until there is something to report.
-    pub(super) async fn attend(&self, group: &Group, candidate: Candidate, level: Level) -> Result<Reply> {
+    pub(super) async fn long_poll_candidate(
+        &self,
+        group: &Group,
+        candidate: Candidate,
+        level: Level,
+    ) -> Result<Reply> {
         let Candidate { volume: id, instance, advertise, http, epoch: known, standing } = candidate;
         if standing.tier > TIER_MAX {
             return Err(MetaError::refused(format!(
@@ -74,7 +79,8 @@ impl Member {
         self.note_standby(id, &writer, Some(standing.tier));
         let word = self.promotions().attends(id, &writer.instance, standing, self.now());
         self.attending.notify_waiters();
-        let here = Here { member: self, volume: id, instance: &writer.instance, word, is_answered: false };
+        let here =
+            LongPollGuard { member: self, volume: id, instance: &writer.instance, word, is_answered: false };
         // True if this request has not waited since a quorum last confirmed this member's leadership.
         let mut is_confirmed = true;
         loop {
@@ -89,7 +95,7 @@ impl Member {
                 (volume.epoch, volume.writer.clone(), volume.holder().map(ToOwned::to_owned))
             })?;
             let now = self.now();
-            let told = |remaining: Duration| Attended::Writer {
+            let told = |remaining: Duration| CandidateReply::Writer {
                 epoch,
                 writer: writes.clone(),
                 remaining_ms: u64::try_from(remaining.as_millis()).unwrap_or(u64::MAX),
@@ -102,11 +108,12 @@ impl Member {
                     term = group.read_barrier().await?;
                     is_confirmed = true;
                 }
-                Step::Take(free) => match self.take(group, (id, epoch), &writer, free, level).await? {
-                    Some(grant) => return here.answer(Attended::Granted(grant)),
+                Step::Take(free) => match self.propose_grant(group, (id, epoch), &writer, free, level).await?
+                {
+                    Some(grant) => return here.answer(CandidateReply::Granted(grant)),
                     None => is_confirmed = false,
                 },
-                Step::TellAnew => return here.answer(Attended::TellAnew),
+                Step::TellAnew => return here.answer(CandidateReply::TellAnew),
                 Step::Wait(left) if now >= ends => return here.answer(told(left)),
                 Step::Wait(left) => {
                     is_confirmed = false;
@@ -129,34 +136,36 @@ impl Member {
         let mut leases = self.leases();
         leases.lead(term, now);
         let mut promotions = self.promotions();
-        self.excuse_writer((&leases, &mut promotions), (id, held.0), now);
+        self.delay_failover_if_overloaded((&leases, &mut promotions), (id, held.0), now);
         match promotions.free(&leases, id, held, now) {
             Err(_) if held.1 == Some(name) && promotions.resumes(id, name, now) => Step::Take(None),
             Err(remaining) => Step::Wait(remaining),
             Ok(free) => match promotions.turn(id, name, free, now) {
-                Turn::Yours => Step::Take(Some(free)),
-                Turn::Later(at) => Step::Wait(at.saturating_sub(now).max(Duration::from_millis(1))),
-                Turn::TellAnew => Step::TellAnew,
+                PromotionDecision::Yours => Step::Take(Some(free)),
+                PromotionDecision::Later(at) => {
+                    Step::Wait(at.saturating_sub(now).max(Duration::from_millis(1)))
+                }
+                PromotionDecision::TellAnew => Step::TellAnew,
             },
         }
     }
 
     /// Proposes granting `writer` the epoch after `expected`. Returns `None` if another engine was granted it first.
-    pub(super) async fn take(
+    pub(super) async fn propose_grant(
         &self,
         group: &Group,
         (id, expected): (VolumeId, VolumeEpoch),
         writer: &WriterInfo,
-        free: Option<Free<'_>>,
+        free: Option<EndedLease<'_>>,
         level: Level,
     ) -> Result<Option<Grant>> {
         let now = self.now();
         self.leases().grants(id, expected, now);
         match group.propose(Command::Acquire { volume: id, expected, writer: writer.clone() }).await {
             Ok(Applied::Volume(volume)) => {
-                self.presence().writes(id, volume.epoch, level);
-                self.presence().waits_no_longer(id, &writer.instance);
-                let grant = self.granted(volume);
+                self.presence().record_writer(id, volume.epoch, level);
+                self.presence().remove_standby(id, &writer.instance);
+                let grant = self.start_lease(volume);
                 self.promotions().granted(id, &writer.instance, free, self.now());
                 self.attending.notify_waiters();
                 Ok(Some(grant))
@@ -164,7 +173,7 @@ impl Member {
             Ok(other) => Err(unexpected(&other)),
             Err(MetaError::Fenced { .. }) => Ok(None),
             Err(error) => {
-                self.grants_nothing((id, expected), now, &error);
+                self.cancel_pending_grant((id, expected), now, &error);
                 if !error.is_retryable() {
                     self.promotions().failed(id, &writer.instance, self.now());
                 }
@@ -175,7 +184,7 @@ impl Member {
 
     /// Cancels the pending grant recorded at `at` after its proposal failed. If the proposal may still commit, the grant stays
     /// pending and the old lease is not renewed.
-    pub(super) fn grants_nothing(&self, (id, expected): Known, at: Moment, error: &MetaError) {
+    pub(super) fn cancel_pending_grant(&self, (id, expected): VolumeAtEpoch, at: Moment, error: &MetaError) {
         let may_come = matches!(error, MetaError::Unavailable { .. } | MetaError::NotLeader { .. });
         let goes_on = self.volume_state(id, |volume| volume.epoch == expected).unwrap_or(false);
         if goes_on && !may_come {
@@ -186,7 +195,7 @@ impl Member {
     /// Records an engine as a standby of the volume, so that it appears in the cluster view.
     pub(super) fn note_standby(&self, volume: VolumeId, engine: &WriterInfo, tier: Option<u8>) {
         let WriterInfo { instance, advertise, http, .. } = engine.clone();
-        self.presence().waits(Standby { volume, instance, advertise, http, tier }, self.now());
+        self.presence().record_standby(Standby { volume, instance, advertise, http, tier }, self.now());
     }
 
     /// Plans a switchover. The writer is notified at its next lease renewal.
@@ -236,12 +245,17 @@ impl Member {
 
     /// Returns the instance to which the holder of `epoch` should hand over, if its build supports that. Fails once a forced
     /// switchover is overdue, so that the lease expires.
-    pub(super) fn wished(&self, id: VolumeId, epoch: VolumeEpoch, level: Level) -> Result<Option<String>> {
+    pub(super) fn pending_successor(
+        &self,
+        id: VolumeId,
+        epoch: VolumeEpoch,
+        level: Level,
+    ) -> Result<Option<String>> {
         match self.promotions().wish(id, epoch, self.now()) {
-            Wish::Force(name) => Err(MetaError::refused(format!(
+            SwitchoverRequest::Force(name) => Err(MetaError::refused(format!(
                 "an operator has {name} take the volume over; this writer's lease is renewed no more"
             ))),
-            Wish::HandOver(name) if level.knows(Feature::Attend) => Ok(Some(name.to_owned())),
+            SwitchoverRequest::HandOver(name) if level.knows(Feature::Attend) => Ok(Some(name.to_owned())),
             _ => Ok(None),
         }
     }

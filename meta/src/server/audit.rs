@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use sextant_redo::{Feature, VolumeId};
 
-use super::history::Settled;
+use super::history::DowngradeWindow;
 use super::{Caller, Member};
 use crate::api::{Reply, Request};
 use crate::raft::Group;
@@ -14,7 +14,7 @@ use crate::state::{AuditClass, AuditRecord, Command};
 use crate::{MemberChange, MetaError, Result, process};
 
 /// An administrative action for the audit trail: a short name and a full description.
-pub(super) type Verb = (&'static str, String);
+pub(super) type AdminAction = (&'static str, String);
 
 fn of_region(follows: &Upstream) -> String {
     format!("{} of cluster {}", follows.name, follows.cluster)
@@ -23,20 +23,24 @@ fn of_region(follows: &Upstream) -> String {
 impl Member {
     /// Writes the first audit record once a rollback to an older build is no longer expected. Other records are accepted only
     /// after that.
-    pub(super) async fn begin_audit(&self, group: &Group, settled: &mut Settled) {
+    pub(super) async fn begin_audit(&self, group: &Group, settled: &mut DowngradeWindow) {
         if self.store.read(|state| !state.audit.is_empty())
             || !settled.may_use(Feature::Audit, group, self.now())
         {
             return;
         }
-        let first = self.noticed(("the audit trail begins", String::new()), "done".to_owned());
+        let first = self.new_audit_record(("the audit trail begins", String::new()), "done".to_owned());
         if let Err(error) = group.propose(Command::Audit { records: vec![first] }).await {
             tracing::debug!(%error, "the audit trail cannot begin now");
         }
     }
 
     /// Stores audit records sent by another process.
-    pub(super) async fn audited(&self, group: &Group, records: Vec<AuditRecord>) -> Result<Reply> {
+    pub(super) async fn store_audit_records(
+        &self,
+        group: &Group,
+        records: Vec<AuditRecord>,
+    ) -> Result<Reply> {
         group.read_barrier().await?;
         if self.store.read(|state| state.audit.is_empty()) {
             let who =
@@ -48,7 +52,7 @@ impl Member {
     }
 
     /// Describes a request for the audit trail, or returns `None` if it is not an audited action.
-    pub(super) fn verb(&self, request: &Request) -> Option<Verb> {
+    pub(super) fn audited_action(&self, request: &Request) -> Option<AdminAction> {
         let name = |id: &VolumeId| {
             let name = self.volume_state(*id, |volume| volume.name.clone());
             name.unwrap_or_else(|_| format!("number {id}"))
@@ -120,9 +124,9 @@ impl Member {
     }
 
     /// Records the outcome of an administrative action. If the client must retry, the retry is recorded instead.
-    pub(super) async fn note_verb(
+    pub(super) async fn record_admin_action(
         &self,
-        verb: Verb,
+        verb: AdminAction,
         (who, caller): (Option<String>, Caller),
         answer: &Result<Reply>,
     ) {
@@ -132,7 +136,7 @@ impl Member {
             Err(error) => error.to_string(),
         };
         let address = Some(caller.addr.ip().to_canonical());
-        let record = AuditRecord { user: who, address, ..self.noticed(verb, outcome) }.shortened();
+        let record = AuditRecord { user: who, address, ..self.new_audit_record(verb, outcome) }.shortened();
         record.tell();
         let Ok(group) = self.group() else { return };
         if self.store.read(|state| state.audit.is_empty()) {
@@ -143,11 +147,11 @@ impl Member {
         }
     }
 
-    fn noticed(&self, (what, text): Verb, outcome: String) -> AuditRecord {
+    fn new_audit_record(&self, (what, text): AdminAction, outcome: String) -> AuditRecord {
         let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         AuditRecord {
             number: 0,
-            id: process::draw(),
+            id: process::random_process_id(),
             at_ms: u64::try_from(at.as_millis()).unwrap_or(u64::MAX),
             class: AuditClass::Admin,
             by: format!("metadata member {}", self.config.id),

@@ -6,7 +6,7 @@ use super::Member;
 use super::requests::volume;
 use crate::api::Reply;
 use crate::raft::Group;
-use crate::state::{Command, Known};
+use crate::state::{Command, VolumeAtEpoch};
 use crate::{Origin, Result};
 
 impl Member {
@@ -27,7 +27,7 @@ impl Member {
         volume(group.propose(command).await?)
     }
 
-    pub(super) async fn forget_origin(&self, group: &Group, at: Known) -> Result<Reply> {
+    pub(super) async fn forget_origin(&self, group: &Group, at: VolumeAtEpoch) -> Result<Reply> {
         group.read_barrier().await?;
         match self.store.read(|state| state.without_origin(at))? {
             Some(known) => Ok(Reply::Volume(known)),
@@ -35,7 +35,12 @@ impl Member {
         }
     }
 
-    pub(super) async fn exchange_names(&self, group: &Group, a: Known, b: Known) -> Result<Reply> {
+    pub(super) async fn exchange_names(
+        &self,
+        group: &Group,
+        a: VolumeAtEpoch,
+        b: VolumeAtEpoch,
+    ) -> Result<Reply> {
         let term = group.read_barrier().await?;
         if self.store.read(|state| state.names_exchanged(a, b))? {
             return Ok(Reply::Done);
@@ -52,8 +57,8 @@ impl Member {
         }
         let exchanged = group.propose(Command::ExchangeNames { a, b }).await;
         if let Err(error) = &exchanged {
-            self.grants_nothing(a, now, error);
-            self.grants_nothing(b, now, error);
+            self.cancel_pending_grant(a, now, error);
+            self.cancel_pending_grant(b, now, error);
         }
         self.attending.notify_waiters();
         exchanged?;

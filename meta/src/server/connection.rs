@@ -18,7 +18,7 @@ use tokio::task::JoinSet;
 use super::{Caller, Member};
 use crate::api::{KIND_REPLY, KIND_REPLY_PART, KIND_REQUEST, REPLY_PART_BYTES, Reply};
 use crate::metrics::METRICS;
-use crate::raft::{COMMAND_MAX, KIND_RAFT_REPLY, SNAPSHOT_MAX, is_rpc, is_snapshot_part, starting};
+use crate::raft::{COMMAND_MAX, KIND_RAFT_REPLY, SNAPSHOT_MAX, is_rpc, is_snapshot_part, starting_reply};
 use crate::{MetaError, Result};
 
 /// The maximum number of open connections. Further connections are closed immediately.
@@ -105,7 +105,7 @@ impl Connection {
             End::Closed => {}
             End::Lost(reason) => tracing::debug!(%peer, %reason, "connection lost"),
             End::Garbage(reason) => {
-                METRICS.garbage.inc();
+                METRICS.invalid_frame_connections.inc();
                 tracing::warn!(%peer, %reason, "connection closed: what was received is not the metadata protocol");
             }
         }
@@ -144,7 +144,7 @@ impl Connection {
                 let began = Instant::now();
                 let answer = client(&member, caller, &payload).await;
                 if let Some(statement) = statement {
-                    tell(statement, &payload, began.elapsed());
+                    log_statement_wait(statement, &payload, began.elapsed());
                 }
                 (KIND_REPLY, request, answer)
             });
@@ -155,11 +155,11 @@ impl Connection {
             self.bulk.extend_from_slice(&payload);
         } else if is_rpc(kind) {
             let bulk = std::mem::take(&mut self.bulk);
-            member.reached();
+            member.record_peer_contact();
             self.in_work.spawn(async move {
                 let answer = match member.group.get().cloned() {
-                    Some(group) => group.answer(kind, level, &payload, bulk).await,
-                    None => starting(),
+                    Some(group) => group.handle_rpc(kind, level, &payload, bulk).await,
+                    None => starting_reply(),
                 };
                 (KIND_RAFT_REPLY, request, answer)
             });
@@ -188,7 +188,7 @@ impl Connection {
 }
 
 /// Logs how long a request took that a SQL statement was waiting for.
-fn tell(statement: StatementId, payload: &[u8], time: Duration) {
+fn log_statement_wait(statement: StatementId, payload: &[u8], time: Duration) {
     // The first JSON string in a request is its name.
     let name = payload.split(|byte| *byte == b'"').nth(1).unwrap_or_default();
     let (request, ms) = (String::from_utf8_lossy(name), time.as_millis() as u64);
@@ -204,7 +204,7 @@ async fn client(member: &Member, caller: Caller, payload: &[u8]) -> Vec<u8> {
         Err(MetaError::refused(format!("a request may have {COMMAND_MAX} bytes and has {}", payload.len())))
     } else {
         match serde_json::from_slice(payload) {
-            Ok(request) => tokio::time::timeout(ANSWER_LIMIT, member.answer(request, caller))
+            Ok(request) => tokio::time::timeout(ANSWER_LIMIT, member.handle_request(request, caller))
                 .await
                 .unwrap_or_else(|_| Err(MetaError::unavailable("the metadata group took too long"))),
             Err(error) => Err(MetaError::refused(format!("not a request: {error}"))),

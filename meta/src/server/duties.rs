@@ -9,7 +9,7 @@ use std::time::Duration;
 use sextant_redo::ClusterId;
 
 use super::Member;
-use super::history::{Recorder, Settled};
+use super::history::{DowngradeWindow, EventRecorder};
 use super::observe;
 use crate::lease::Moment;
 use crate::metrics::METRICS;
@@ -28,7 +28,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
     let mut led = None;
     let mut was_cut_off = false;
     let mut listens = None;
-    let (mut recorder, mut audit) = (Recorder::default(), Settled::default());
+    let (mut recorder, mut audit) = (EventRecorder::default(), DowngradeWindow::default());
     loop {
         let now = group.leadership();
         if now.leads {
@@ -44,7 +44,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
             listens = None;
             member.attending.notify_waiters();
         }
-        let cut_off = member.cut_off(now.leads);
+        let cut_off = member.isolation_reason(now.leads);
         if cut_off.is_some() != was_cut_off {
             match &cut_off {
                 Some(problem) => tracing::error!("{problem}"),
@@ -67,11 +67,11 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
             audit.begin();
             pause = NAME_AGAIN;
         }
-        observe::show(member, group, listens);
+        observe::update_gauges(member, group, listens);
         if let Some(since) = listens {
             replace_lost(member, group, since).await;
             member.end_maintenance(group).await;
-            member.regroup(group).await;
+            member.advance_membership_change(group).await;
             recorder.record(member, group, now.term, since).await;
             member.begin_audit(group, &mut audit).await;
         }
@@ -100,7 +100,7 @@ async fn replace_lost(member: &Member, group: &Group, since: Moment) {
         0 => return,
         after => Duration::from_secs(after),
     };
-    let heard = member.without_maintenance(member.heard(since));
+    let heard = member.without_maintenance(member.node_liveness(since));
     for step in member.store.read(|state| replacement::decide(state, &heard, after)) {
         let step = member.with_best_successor(step);
         let what = step.to_string();

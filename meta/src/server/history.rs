@@ -19,14 +19,14 @@ const SETTLED: Duration = Duration::from_secs(3600);
 
 /// Decides when the leader may start using a feature that members of an older build cannot read.
 #[derive(Debug, Default)]
-pub(super) struct Settled {
+pub(super) struct DowngradeWindow {
     /// Whether this member created the cluster, in which case it never contained an older build.
     is_new_cluster: bool,
     /// The time since which every member is known to support the feature.
     known_since: Option<Moment>,
 }
 
-impl Settled {
+impl DowngradeWindow {
     /// Records that this member is creating the cluster.
     pub(super) fn begin(&mut self) {
         self.is_new_cluster = true;
@@ -34,7 +34,7 @@ impl Settled {
 
     /// Whether `feature` may be used, because a downgrade to an older build is no longer expected.
     pub(super) fn may_use(&mut self, feature: Feature, group: &Group, now: Moment) -> bool {
-        if group.members_know(feature.level()).is_err() {
+        if group.check_members_support(feature.level()).is_err() {
             self.known_since = None;
             return false;
         }
@@ -45,11 +45,11 @@ impl Settled {
 
 /// Records changes of the cluster's state as events.
 #[derive(Debug, Default)]
-pub(super) struct Recorder {
-    pub(super) settled: Settled,
+pub(super) struct EventRecorder {
+    pub(super) settled: DowngradeWindow,
 }
 
-impl Recorder {
+impl EventRecorder {
     /// Records every fact that differs from its last recorded value. `since` is when this leader started observing in `term`.
     pub(super) async fn record(&mut self, member: &Member, group: &Group, term: u64, since: Moment) {
         if member.store.read(|state| state.history.is_empty())
@@ -57,17 +57,17 @@ impl Recorder {
         {
             return;
         }
-        let hearing = observe::hearing(member, group, term, since);
-        let (after, changes) = member
-            .store
-            .read(|state| (state.history.count, state.history.changes(&facts::gather(state, &hearing))));
+        let hearing = observe::collect_observations(member, group, term, since);
+        let (after, changes) = member.store.read(|state| {
+            (state.history.count, state.history.changes(&facts::current_facts(state, &hearing)))
+        });
         if changes.is_empty() {
             return;
         }
         let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let at_ms = u64::try_from(at.as_millis()).unwrap_or(u64::MAX);
         match group.propose(Command::Record { after, at_ms, changes: changes.clone() }).await {
-            Ok(_) => changes.iter().for_each(tell),
+            Ok(_) => changes.iter().for_each(log_event),
             Err(error) => {
                 tracing::debug!(%error, "could not record events; will retry")
             }
@@ -76,7 +76,7 @@ impl Recorder {
 }
 
 /// Logs an event on the leader.
-fn tell(Change { subject, now }: &Change) {
+fn log_event(Change { subject, now }: &Change) {
     match now.as_deref().unwrap_or("gone") {
         now if now.contains("silent") => tracing::warn!("{subject}: {now}"),
         now => tracing::info!("{subject}: {now}"),

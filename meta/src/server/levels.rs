@@ -18,8 +18,8 @@ impl Member {
             return Ok(Reply::Level(used));
         }
         let now = self.now();
-        let decided = match group.members_know(level) {
-            Ok(()) => self.store.read(|state| self.presence().decide(level, state, now)),
+        let decided = match group.check_members_support(level) {
+            Ok(()) => self.store.read(|state| self.presence().approve_level(level, state, now)),
             behind => behind,
         };
         if let Err(who) = decided {

@@ -8,7 +8,7 @@ use super::Member;
 use crate::api::Reply;
 use crate::lease::{Leases, Moment};
 use crate::metrics::METRICS;
-use crate::promotion::{Promotions, Wish};
+use crate::promotion::{Promotions, SwitchoverRequest};
 use crate::raft::Group;
 use crate::{MetaError, Result};
 
@@ -26,12 +26,14 @@ impl Member {
         let mut promotions = self.promotions();
         let is_false_alarm = if epoch < current || leases.is_passing(id, epoch) {
             let is_overloaded = !group.scheduling().allowance().is_zero();
-            promotions.writers(id).returns(epoch, is_overloaded, now)
-        } else if epoch == current && is_writer && !matches!(promotions.wish(id, epoch, now), Wish::Force(_))
+            promotions.writers(id).record_fenced_renewal(epoch, is_overloaded, now)
+        } else if epoch == current
+            && is_writer
+            && !matches!(promotions.wish(id, epoch, now), SwitchoverRequest::Force(_))
         {
             METRICS.renewal_gap_seconds.observe(leases.silence(id, epoch, now).as_secs_f64());
             leases.renewed(id, epoch, now);
-            promotions.writers(id).renews(epoch, leases.length(), now)
+            promotions.writers(id).record_renewal(epoch, leases.length(), now)
         } else {
             false
         };
@@ -58,7 +60,7 @@ impl Member {
         let leases = self.leases();
         if is_current {
             let at = now.saturating_sub(Duration::from_millis(age_ms));
-            self.promotions().writers(id).commits(epoch, leases.length(), at);
+            self.promotions().writers(id).record_commit_report(epoch, leases.length(), at);
         }
         let margin = leases.length() / 5;
         let again = leases.remaining(id, epoch, now).saturating_sub(margin).max(margin);
@@ -67,14 +69,14 @@ impl Member {
 
     /// Delays a failover from the writer of `epoch` while this member itself is running late. Call this before deciding on a
     /// failover.
-    pub(super) fn excuse_writer(
+    pub(super) fn delay_failover_if_overloaded(
         &self,
         (leases, promotions): (&Leases, &mut Promotions),
         (id, epoch): (VolumeId, VolumeEpoch),
         now: Moment,
     ) {
         if let (Ok(group), Ok(lapsed)) = (self.group(), leases.ended(id, epoch, now)) {
-            promotions.excuse(id, group.scheduling().excuses_until(lapsed));
+            promotions.delay_failover_until(id, group.scheduling().failover_grace_until(lapsed));
         }
     }
 }

@@ -7,7 +7,7 @@ use sextant_redo::NodeId;
 use super::Member;
 use crate::api::Reply;
 use crate::raft::Group;
-use crate::replacement::Heard;
+use crate::replacement::NodeLiveness;
 use crate::state::Command;
 use crate::{MetaError, Result};
 
@@ -40,7 +40,7 @@ impl Member {
     }
 
     /// Removes the nodes under maintenance from the silent nodes in `heard`, so that they are not replaced.
-    pub(super) fn without_maintenance(&self, mut heard: Heard) -> Heard {
+    pub(super) fn without_maintenance(&self, mut heard: NodeLiveness) -> NodeLiveness {
         self.store.read(|state| {
             let under =
                 state.maintenance.iter().filter(|(_, until)| Member::maintenance_left(**until).is_some());

@@ -10,8 +10,8 @@ use tokio::time::timeout;
 use super::Member;
 use crate::api::{Hello, Reply};
 use crate::raft::{Group, RaftMember};
-use crate::regroup::{self, Step, may_fail, votes_after};
-use crate::state::{Command, was_removed};
+use crate::regroup::{self, Step, tolerated_failures, voters_after};
+use crate::state::{Command, removed_member_message};
 use crate::{MemberChange, MembersPlan, MetaError, Result};
 
 /// The timeout for a joining member to identify itself.
@@ -31,7 +31,7 @@ impl Member {
 
     /// Returns this member's configured address if `id` is this member, and `addr` otherwise.
     fn own_or(&self, id: u64, addr: SocketAddr) -> SocketAddr {
-        if id == self.config.id { self.own_entry() } else { addr }
+        if id == self.config.id { self.own_address() } else { addr }
     }
 
     /// Validates a membership change, and records it unless it is a dry run.
@@ -42,10 +42,10 @@ impl Member {
         dry_run: bool,
     ) -> Result<Reply> {
         group.read_barrier().await?;
-        let plan = plan(&group.members(), &group.grouped(), &change)?;
+        let plan = plan(&group.members(), &group.membership_status(), &change)?;
         let command = match change {
             MemberChange::Add { id, addr, replaces } => {
-                let uuid = self.ask_who_joins(id, addr).await?;
+                let uuid = self.identify_joining_member(id, addr).await?;
                 Command::AddMember { id, uuid, addr, replaces }
             }
             MemberChange::Remove { id } => Command::RemoveMember { id },
@@ -57,7 +57,7 @@ impl Member {
     }
 
     /// Checks that the process at `addr` can join as member `id`, and returns the UUID of its data folder.
-    async fn ask_who_joins(&self, id: u64, addr: SocketAddr) -> Result<String> {
+    async fn identify_joining_member(&self, id: u64, addr: SocketAddr) -> Result<String> {
         let refused = |why: String| Err(MetaError::refused(format!("{why}; nothing was changed")));
         let Hello { id: theirs, cluster, uuid, .. } =
             match timeout(ANSWER, self.client.hello(addr, self.config.id)).await {
@@ -89,11 +89,11 @@ impl Member {
     }
 
     /// Performs the next step of a pending membership change.
-    pub(super) async fn regroup(&self, group: &Group) {
-        let grouped = group.grouped();
-        let Some(step) = self.store.read(|state| regroup::next(&state.roster, &grouped)) else { return };
+    pub(super) async fn advance_membership_change(&self, group: &Group) {
+        let grouped = group.membership_status();
+        let Some(step) = self.store.read(|state| regroup::next_step(&state.roster, &grouped)) else { return };
         let done = match step {
-            Step::Settle => {
+            Step::RecordComplete => {
                 let members = group.members().into_keys().collect();
                 group.propose(Command::MembersSettled { members }).await.map(drop)
             }
@@ -108,11 +108,11 @@ impl Member {
     }
 
     /// Reports this member's address to the group, if other members have a different address on record.
-    pub(super) async fn tell_address(&self) {
-        let own = self.own_entry();
+    pub(super) async fn announce_address(&self) {
+        let own = self.own_address();
         let others: BTreeSet<SocketAddr> =
             self.peers().into_iter().filter(|(id, _)| *id != self.config.id).map(|(_, addr)| addr).collect();
-        let told = self.ask(others).await;
+        let told = self.hello_all(others).await;
         // Do not announce an unspecified address, or a loopback address in place of a routable one.
         let is_news = |addr: SocketAddr| {
             addr != own && !own.ip().is_unspecified() && (addr.ip().is_loopback() || !own.ip().is_loopback())
@@ -130,25 +130,25 @@ impl Member {
     }
 
     /// Waits until this member learns that it was removed from the group.
-    pub(super) async fn removed(&self) -> MetaError {
+    pub(super) async fn wait_until_removed(&self) -> MetaError {
         loop {
             tokio::time::sleep(ASK_AGAIN).await;
             let leads = self.group.get().is_some_and(|group| group.leadership().leads);
-            if self.cut_off(leads).is_none() {
+            if self.isolation_reason(leads).is_none() {
                 continue;
             }
             let others = self.peers().into_iter().chain(self.config.peers.clone());
             let others = others.filter(|(id, _)| *id != self.config.id).map(|(_, addr)| addr).collect();
-            if let Err(removed) = self.check_stays(&self.ask(others).await) {
+            if let Err(removed) = self.check_not_removed(&self.hello_all(others).await) {
                 return removed;
             }
         }
     }
 
     /// Fails if any peer reports that this member was removed.
-    pub(super) fn check_stays(&self, told: &[(SocketAddr, Hello)]) -> Result<()> {
+    pub(super) fn check_not_removed(&self, told: &[(SocketAddr, Hello)]) -> Result<()> {
         match told.iter().any(|(_, hello)| hello.you_left) {
-            true => Err(MetaError::fatal(was_removed(self.config.id))),
+            true => Err(MetaError::fatal(removed_member_message(self.config.id))),
             false => Ok(()),
         }
     }
@@ -157,7 +157,7 @@ impl Member {
 /// Computes the effect of a membership change. Fails if the group would lose its quorum, or if the member to remove is unknown.
 fn plan(
     members: &BTreeMap<u64, RaftMember>,
-    grouped: &regroup::Grouped,
+    grouped: &regroup::MembershipStatus,
     change: &MemberChange,
 ) -> Result<MembersPlan> {
     let (new, old) = match change {
@@ -170,12 +170,12 @@ fn plan(
         )));
     }
     let before = &grouped.voters;
-    let after = votes_after(before, new, old);
+    let after = voters_after(before, new, old);
     let mut alive = grouped.alive.clone();
     // The new member counts as alive, because it is contacted before anything changes.
     alive.extend(new);
     let silent: Vec<u64> = before.union(&after).filter(|id| !alive.contains(id)).copied().collect();
-    let Some(may_fail_after) = may_fail(&after, &alive) else {
+    let Some(may_fail_after) = tolerated_failures(&after, &alive) else {
         let silent: Vec<String> = silent.iter().map(u64::to_string).collect();
         return Err(MetaError::refused(format!(
             "silent members: {}. Without {} the rest would be no majority, and no engine could open a volume any more; nothing was \
@@ -184,7 +184,7 @@ fn plan(
             old.map_or_else(|| "more".to_owned(), |old| format!("member {old}"))
         )));
     };
-    let may_fail_before = may_fail(before, &grouped.alive).unwrap_or_default();
+    let may_fail_before = tolerated_failures(before, &grouped.alive).unwrap_or_default();
     let [before, after] = [before, &after].map(|ids| ids.iter().copied().collect());
     Ok(MembersPlan { before, after, silent, may_fail_before, may_fail_after })
 }
@@ -193,12 +193,12 @@ fn plan(
 mod tests {
     use super::*;
 
-    fn group(alive: &[u64]) -> (BTreeMap<u64, RaftMember>, regroup::Grouped) {
-        let member = RaftMember { addr: ([10, 0, 0, 1], 5451).into(), votes: true, lacks: Some(0) };
-        let grouped = regroup::Grouped {
+    fn group(alive: &[u64]) -> (BTreeMap<u64, RaftMember>, regroup::MembershipStatus) {
+        let member = RaftMember { addr: ([10, 0, 0, 1], 5451).into(), is_voter: true, lag_entries: Some(0) };
+        let grouped = regroup::MembershipStatus {
             voters: [1, 2, 3].into(),
             alive: alive.iter().copied().collect(),
-            ..regroup::Grouped::default()
+            ..regroup::MembershipStatus::default()
         };
         ([1, 2, 3].map(|id| (id, member)).into(), grouped)
     }

@@ -25,7 +25,9 @@ impl Member {
         let now = self.now();
         let led = self.leases().lead(term, now);
         let claim = |state: &MetaState| match state.nodes.iter().find(|(_, known)| known.uuid == node.uuid) {
-            Some((id, known)) => self.presence().claim((*id, known), (process, node.addr), led, now),
+            Some((id, known)) => {
+                self.presence().check_registration((*id, known), (process, node.addr), led, now)
+            }
             None => Ok(()),
         };
         self.store.read(claim).inspect_err(|refused| {
@@ -63,7 +65,7 @@ impl Member {
         }
         let rival = self.store.read(|state| {
             let record = state.node(node)?;
-            self.presence().beat((node, record), process, (level, state.level), self.now())
+            self.presence().record_heartbeat((node, record), process, (level, state.level), self.now())
         })?;
         Ok(if process.is_some() { Reply::Heard { rival } } else { Reply::Done })
     }

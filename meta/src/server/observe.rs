@@ -6,24 +6,29 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use sextant_redo::{NodeId, VolumeId};
 
 use super::Member;
-use crate::facts::{Hearing, Life, SILENT_AFTER, life};
+use crate::facts::{LeaderObservations, Liveness, SILENT_AFTER, liveness_from_silence};
 use crate::lease::Moment;
 use crate::metrics::METRICS;
 use crate::raft::Group;
 use crate::state::{MetaState, NodeRecord, VolumeRecord};
 
 /// Returns the liveness of all processes, as seen by a leader of `term` that has been observing since `since`.
-pub(super) fn hearing(member: &Member, group: &Group, term: u64, since: Moment) -> Hearing {
+pub(super) fn collect_observations(
+    member: &Member,
+    group: &Group,
+    term: u64,
+    since: Moment,
+) -> LeaderObservations {
     let now = member.now();
     let listened = now.saturating_sub(since);
     let of_member = |(id, addr)| {
         let silence = group.silence(id);
-        (id, (addr, life(silence < listened, silence.min(listened))))
+        (id, (addr, liveness_from_silence(silence < listened, silence.min(listened))))
     };
     let of_writer = |(id, volume): (&VolumeId, &VolumeRecord)| {
         let leases = member.leases();
         let silence = leases.silence(*id, volume.epoch, now).min(listened);
-        (*id, life(leases.is_heard(*id, volume.epoch), silence))
+        (*id, liveness_from_silence(leases.is_heard(*id, volume.epoch), silence))
     };
     let takeover = |id: &VolumeId| Some((*id, member.promotions().takeover(*id)?.to_owned()));
     let waiting = (listened >= SILENT_AFTER).then(|| {
@@ -33,10 +38,10 @@ pub(super) fn hearing(member: &Member, group: &Group, term: u64, since: Moment) 
         }
         waiting
     });
-    Hearing {
+    LeaderObservations {
         leader: (member.config.id, term),
         members: member.peers().into_iter().map(of_member).collect(),
-        nodes: member.heard(since),
+        nodes: member.node_liveness(since),
         writers: member.store.read(|state| state.volumes.iter().map(of_writer).collect()),
         takeovers: member.store.read(|state| state.volumes.keys().filter_map(takeover).collect()),
         waiting,
@@ -44,17 +49,17 @@ pub(super) fn hearing(member: &Member, group: &Group, term: u64, since: Moment) 
 }
 
 /// Updates the liveness gauges on /metrics. `since` is when this leader started observing; `None` (not the leader) clears them.
-pub(super) fn show(member: &Member, group: &Group, since: Option<Moment>) {
+pub(super) fn update_gauges(member: &Member, group: &Group, since: Option<Moment>) {
     let Some(since) = since else { return show_nothing() };
-    let hearing = hearing(member, group, 0, since);
+    let hearing = collect_observations(member, group, 0, since);
     let members = hearing.members.iter().map(|(id, (_, life))| (vec![id.to_string()], up(*life)));
-    METRICS.member_up.show(members);
+    METRICS.member_up.set_all(members);
     member.store.read(|state| {
         show_nodes(state, &hearing);
         show_volumes(state, &hearing);
         let now = member.now();
         let opened = state.volumes.iter().filter(|(_, volume)| volume.writer.is_some());
-        METRICS.lease_age.show(opened.map(|(id, volume)| {
+        METRICS.lease_age.set_all(opened.map(|(id, volume)| {
             let age = member.leases().silence(*id, volume.epoch, now);
             (vec![volume.name.clone()], number(age.as_secs()))
         }));
@@ -62,51 +67,51 @@ pub(super) fn show(member: &Member, group: &Group, since: Option<Moment>) {
 }
 
 fn show_nothing() {
-    METRICS.member_up.show([]);
-    METRICS.node_up.show([]);
-    METRICS.node_segments.show([]);
-    METRICS.copies_up_min.show([]);
-    METRICS.volume_epoch.show([]);
-    METRICS.recent_failovers.show([]);
-    METRICS.writer_up.show([]);
-    METRICS.lease_age.show([]);
+    METRICS.member_up.set_all([]);
+    METRICS.node_up.set_all([]);
+    METRICS.node_segments.set_all([]);
+    METRICS.copies_up_min.set_all([]);
+    METRICS.volume_epoch.set_all([]);
+    METRICS.recent_failovers.set_all([]);
+    METRICS.writer_up.set_all([]);
+    METRICS.lease_age.set_all([]);
 }
 
-fn show_nodes(state: &MetaState, hearing: &Hearing) {
+fn show_nodes(state: &MetaState, hearing: &LeaderObservations) {
     let segments = state.segments_per_node();
     let labels = |(id, node): (&NodeId, &NodeRecord)| vec![id.to_string(), node.az.to_string()];
-    METRICS.node_up.show(state.nodes.iter().map(|node| (labels(node), node_up(hearing, *node.0))));
+    METRICS.node_up.set_all(state.nodes.iter().map(|node| (labels(node), node_up(hearing, *node.0))));
     let held = |id: &NodeId| number(segments.get(id).map_or(0, |count| *count as u64));
-    METRICS.node_segments.show(state.nodes.iter().map(|node| (labels(node), held(node.0))));
+    METRICS.node_segments.set_all(state.nodes.iter().map(|node| (labels(node), held(node.0))));
 }
 
-fn show_volumes(state: &MetaState, hearing: &Hearing) {
+fn show_volumes(state: &MetaState, hearing: &LeaderObservations) {
     let name = |volume: &VolumeRecord| vec![volume.name.clone()];
     let copies_up_min = |volume: &VolumeRecord| {
-        let members = volume.runs().map(|(pg, _)| &pg.members);
+        let members = volume.identical_group_runs().map(|(pg, _)| &pg.members);
         let copies_up = members.map(|members| members.iter().map(|m| node_up(hearing, m.node)).sum());
         copies_up.min().unwrap_or(0)
     };
-    METRICS.copies_up_min.show(state.volumes.values().map(|volume| (name(volume), copies_up_min(volume))));
-    METRICS.volume_epoch.show(state.volumes.values().map(|volume| (name(volume), number(volume.epoch.0))));
+    METRICS.copies_up_min.set_all(state.volumes.values().map(|volume| (name(volume), copies_up_min(volume))));
+    METRICS.volume_epoch.set_all(state.volumes.values().map(|volume| (name(volume), number(volume.epoch.0))));
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_millis() as u64);
     let failovers = crate::recent_failovers(&state.history.events, now_ms);
     let failovers =
         |volume: &VolumeRecord| number(failovers.get(&volume.name).map_or(0, |count| *count as u64));
-    METRICS.recent_failovers.show(state.volumes.values().map(|volume| (name(volume), failovers(volume))));
-    METRICS.writer_up.show(state.volumes.iter().filter_map(|(id, volume)| {
+    METRICS.recent_failovers.set_all(state.volumes.values().map(|volume| (name(volume), failovers(volume))));
+    METRICS.writer_up.set_all(state.volumes.iter().filter_map(|(id, volume)| {
         let engine = volume.writer.as_ref()?.instance.clone();
         Some((vec![volume.name.clone(), engine], up(hearing.writers.get(id).copied().flatten())))
     }));
 }
 
 /// Converts liveness to a gauge value. Unknown counts as alive, so that a leader change does not trigger alerts.
-fn up(life: Life) -> i64 {
+fn up(life: Liveness) -> i64 {
     i64::from(life != Some(false))
 }
 
-fn node_up(hearing: &Hearing, node: NodeId) -> i64 {
-    up(hearing.nodes.silent.get(&node).and_then(|silence| life(false, *silence)))
+fn node_up(hearing: &LeaderObservations, node: NodeId) -> i64 {
+    up(hearing.nodes.silent.get(&node).and_then(|silence| liveness_from_silence(false, *silence)))
 }
 
 fn number(value: u64) -> i64 {

@@ -26,8 +26,8 @@ const CUT_OFF: Duration = Duration::from_secs(3);
 impl Member {
     /// Fails if another process is already running as this member. Probes this member's own address in `peers`, and the addresses
     /// that the other members have for it.
-    pub(super) async fn refuse_second(&self) -> Result<()> {
-        let (id, own) = (self.config.id, self.own_entry());
+    pub(super) async fn check_no_duplicate(&self) -> Result<()> {
+        let (id, own) = (self.config.id, self.own_address());
         self.looks_for_itself.store(true, Ordering::Relaxed);
         let found = self.find_itself(id, own).await;
         self.looks_for_itself.store(false, Ordering::Relaxed);
@@ -41,11 +41,11 @@ impl Member {
     /// Returns whether this process answers at its own address in `peers`. Fails if a different process answers.
     async fn find_itself(&self, id: u64, own: SocketAddr) -> Result<bool> {
         let others = self.config.peers.iter().filter(|(peer, _)| **peer != id).map(|(_, addr)| *addr);
-        let told = self.ask(others.collect()).await;
-        self.check_stays(&told)?;
+        let told = self.hello_all(others.collect()).await;
+        self.check_not_removed(&told)?;
         let elsewhere = told.into_iter().filter_map(|(_, hello)| hello.your_addr);
         let mut is_found = false;
-        for (addr, hello) in self.ask(elsewhere.chain([own]).collect()).await {
+        for (addr, hello) in self.hello_all(elsewhere.chain([own]).collect()).await {
             if hello.id != id {
                 return Err(MetaError::fatal(format!(
                     "`peers` says that member {id} answers at {addr}, where member {} does; correct `peers`",
@@ -64,7 +64,7 @@ impl Member {
     }
 
     /// Logs a warning in the running member if a probe shows that a second process was started under its id.
-    pub(super) fn note_second(&self, from: u64, caller: SocketAddr) {
+    pub(super) fn warn_if_duplicate(&self, from: u64, caller: SocketAddr) {
         if from == self.config.id && !self.looks_for_itself.load(Ordering::Relaxed) {
             tracing::warn!(%caller, "another process was started as this member, with a copy of its data folder or its id; it is \
                 refused. Stop it");
@@ -72,7 +72,7 @@ impl Member {
     }
 
     /// Sends a `Hello` to each address concurrently, and returns the replies.
-    pub(super) async fn ask(&self, addresses: BTreeSet<SocketAddr>) -> Vec<(SocketAddr, Hello)> {
+    pub(super) async fn hello_all(&self, addresses: BTreeSet<SocketAddr>) -> Vec<(SocketAddr, Hello)> {
         let mut asking = JoinSet::new();
         for addr in addresses {
             let (client, id) = (self.client.clone(), self.config.id);
@@ -82,17 +82,17 @@ impl Member {
         answers.filter_map(|(addr, answer)| Some((addr, answer.ok()?.ok()?))).collect()
     }
 
-    pub(super) fn own_entry(&self) -> SocketAddr {
+    pub(super) fn own_address(&self) -> SocketAddr {
         self.config.peers.get(&self.config.id).copied().unwrap_or(self.config.listen)
     }
 
     /// Records that another member has contacted this one.
-    pub(super) fn reached(&self) {
+    pub(super) fn record_peer_contact(&self) {
         *self.reached.lock().unwrap_or_else(PoisonError::into_inner) = self.now();
     }
 
     /// Returns the reason why this member is running but not participating in the group, if that is so.
-    pub(super) fn cut_off(&self, leads: bool) -> Option<String> {
+    pub(super) fn isolation_reason(&self, leads: bool) -> Option<String> {
         let last: Moment = *self.reached.lock().unwrap_or_else(PoisonError::into_inner);
         let silence = self.now().saturating_sub(last);
         let (id, peers) = (self.config.id, self.peers());
@@ -103,14 +103,14 @@ impl Member {
             return Some(format!(
                 "this process is no member of the group yet: `sextant meta add {}={}` lets it in",
                 self.config.id,
-                self.own_entry()
+                self.own_address()
             ));
         }
         Some(format!(
             "no other member has reached this one for {} s, so it takes no part in the group: they are away, or do not find it. \
              `peers` says that it is at {}, and it listens on {}",
             silence.as_secs(),
-            self.own_entry(),
+            self.own_address(),
             self.config.listen
         ))
     }

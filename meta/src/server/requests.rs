@@ -5,7 +5,7 @@ use sextant_redo::{Feature, Level, VolumeEpoch, VolumeId};
 use super::{Caller, Member};
 use crate::api::{Reply, Request};
 use crate::metrics::METRICS;
-use crate::promotion::Free;
+use crate::promotion::EndedLease;
 use crate::raft::Group;
 use crate::state::{Applied, Command, MetaState, NodeRecord, VolumeRecord};
 use crate::{Grant, MetaError, Result, VolumeInfo, WriterInfo};
@@ -15,23 +15,23 @@ const GRANT_RACES_MAX: usize = 4;
 
 impl Member {
     /// Handles one request, and records it in the audit trail if it is an administrative action.
-    pub(super) async fn answer(&self, request: Request, caller: Caller) -> Result<Reply> {
+    pub(super) async fn handle_request(&self, request: Request, caller: Caller) -> Result<Reply> {
         let (who, request) = match request {
             Request::By { who, request } => (Some(who), *request),
             request => (None, request),
         };
-        let verb = self.verb(&request);
-        let answer = self.decide(request, caller).await;
+        let verb = self.audited_action(&request);
+        let answer = self.dispatch_request(request, caller).await;
         if let Some(verb) = verb {
-            self.note_verb(verb, (who, caller), &answer).await;
+            self.record_admin_action(verb, (who, caller), &answer).await;
         }
         answer
     }
 
-    async fn decide(&self, request: Request, caller: Caller) -> Result<Reply> {
+    async fn dispatch_request(&self, request: Request, caller: Caller) -> Result<Reply> {
         let level = caller.level;
         if let Request::Hello { from } = request {
-            self.note_second(from, caller.addr);
+            self.warn_if_duplicate(from, caller.addr);
             return Ok(Reply::Hello(self.hello(from)));
         }
         let group = self.group()?;
@@ -70,7 +70,7 @@ impl Member {
             }
             Request::Renew { volume, instance, epoch } => {
                 let renewed = self.renew(group, volume, &instance, (epoch, level)).await?;
-                self.presence().writes(volume, epoch, level);
+                self.presence().record_writer(volume, epoch, level);
                 Ok(renewed)
             }
             Request::WriterCommits { volume, epoch, age_ms } => {
@@ -185,12 +185,12 @@ impl Member {
                 group.propose(Command::RemoveNode { node }).await.map(|_| Reply::Done)
             }
             Request::Room { node, room } => {
-                self.note_room(node, room);
+                self.record_disk_usage(node, room);
                 Ok(Reply::Done)
             }
             Request::Places => {
                 group.read_barrier().await?;
-                Ok(Reply::Places(self.places()))
+                Ok(Reply::Places(self.ranked_nodes()))
             }
             Request::RequireZones { zones } => {
                 group.propose(Command::RequireZones { zones }).await.map(|_| Reply::Done)
@@ -204,7 +204,7 @@ impl Member {
                 group.propose(Command::MemberMoved { id, uuid, addr }).await.map(|_| Reply::Done)
             }
             Request::Adopt { level } => self.adopt(group, level).await,
-            Request::Attend(candidate) => self.attend(group, candidate, level).await,
+            Request::Attend(candidate) => self.long_poll_candidate(group, candidate, level).await,
             Request::SwitchOver { volume, to, force, dry_run } => {
                 self.switch_over(group, volume, to, (force, dry_run)).await
             }
@@ -213,7 +213,7 @@ impl Member {
                 group.read_barrier().await?;
                 Ok(Reply::Events(self.store.read(|state| state.history.events.iter().cloned().collect())))
             }
-            Request::Audited { records } => self.audited(group, records).await,
+            Request::Audited { records } => self.store_audit_records(group, records).await,
             Request::AuditTrail => {
                 group.read_barrier().await?;
                 Ok(Reply::AuditTrail(self.store.read(|state| state.audit.records())))
@@ -240,7 +240,7 @@ impl Member {
                     return Err(held);
                 }
             };
-            if let Some(grant) = self.take(group, (id, expected), &writer, free, level).await? {
+            if let Some(grant) = self.propose_grant(group, (id, expected), &writer, free, level).await? {
                 return Ok(grant);
             }
         }
@@ -254,12 +254,12 @@ impl Member {
         id: VolumeId,
         name: &str,
         held: (VolumeEpoch, Option<&'a str>),
-    ) -> Result<Option<Free<'a>>> {
+    ) -> Result<Option<EndedLease<'a>>> {
         let now = self.now();
         let mut leases = self.leases();
         leases.lead(term, now);
         let mut promotions = self.promotions();
-        self.excuse_writer((&leases, &mut promotions), (id, held.0), now);
+        self.delay_failover_if_overloaded((&leases, &mut promotions), (id, held.0), now);
         promotions.asks(&leases, (id, name), held, now).map_err(|remaining| {
             let better = || promotions.candidates(id, now).first().copied();
             let holder = held.1.or_else(better).unwrap_or("another engine").to_owned();
@@ -322,7 +322,7 @@ impl Member {
         }
     }
 
-    pub(super) fn granted(&self, volume: VolumeInfo) -> Grant {
+    pub(super) fn start_lease(&self, volume: VolumeInfo) -> Grant {
         let now = self.now();
         self.leases().renewed(volume.id, volume.epoch, now);
         METRICS.grants.inc();
@@ -351,7 +351,7 @@ impl Member {
             METRICS.fenced.inc();
             return Err(MetaError::Fenced { current });
         }
-        let successor = self.wished(id, epoch, level)?;
+        let successor = self.pending_successor(id, epoch, level)?;
         let now = self.now();
         let mut leases = self.leases();
         leases.lead(term, now);

@@ -5,37 +5,38 @@ use std::collections::BTreeSet;
 use sextant_redo::{NodeId, PgId, VolumeId};
 
 use super::Member;
-use crate::room::{self, Place, Room};
+use crate::room::{self, DiskUsage, PlacementCandidate};
 use crate::state::Command;
 
 impl Member {
     /// Records the disk usage that a storage node reported.
-    pub(super) fn note_room(&self, node: NodeId, room: Room) {
-        self.presence().has_room(node, room);
+    pub(super) fn record_disk_usage(&self, node: NodeId, room: DiskUsage) {
+        self.presence().record_disk_usage(node, room);
     }
 
     /// Returns all nodes ranked for placement, best first within each zone.
-    pub(super) fn places(&self) -> Vec<Place> {
-        let (alive, rooms) = (self.alive(), self.presence().rooms());
-        self.store.read(|state| room::rank(state, &alive, &rooms))
+    pub(super) fn ranked_nodes(&self) -> Vec<PlacementCandidate> {
+        let (alive, rooms) = (self.alive(), self.presence().disk_usage());
+        self.store.read(|state| room::rank_nodes(state, &alive, &rooms))
     }
 
     /// Returns the live nodes on which to place a new protection group of `volume`.
     pub(super) fn best_nodes(&self, volume: VolumeId) -> BTreeSet<NodeId> {
-        let places = self.places();
-        self.store.read(|state| room::best(&places, |node| state.may_hold(volume, node)))
+        let places = self.ranked_nodes();
+        self.store.read(|state| room::best_nodes_for_group(&places, |node| state.may_hold(volume, node)))
     }
 
     /// Returns the live nodes on which to place a new volume; only encrypting nodes if `encrypted` is set.
     pub(super) fn best_nodes_for_new(&self, encrypted: bool) -> BTreeSet<NodeId> {
-        let places = self.places();
-        self.store
-            .read(|state| room::best(&places, |node| !encrypted || state.encryption.nodes.contains(&node)))
+        let places = self.ranked_nodes();
+        self.store.read(|state| {
+            room::best_nodes_for_group(&places, |node| !encrypted || state.encryption.nodes.contains(&node))
+        })
     }
 
     /// Like `best_nodes_for_new`, but for a branch, which may be created while a zone is down.
     pub(super) fn best_nodes_for_branch(&self, encrypted: bool) -> BTreeSet<NodeId> {
-        let places = self.places();
+        let places = self.ranked_nodes();
         self.store.read(|state| {
             room::best_for_branch(&places, |node| !encrypted || state.encryption.nodes.contains(&node))
         })
@@ -43,7 +44,7 @@ impl Member {
 
     /// Returns the live nodes from which the replacement for `old` is chosen.
     pub(super) fn best_successor(&self, at: (VolumeId, PgId), old: NodeId) -> BTreeSet<NodeId> {
-        let places = self.places();
+        let places = self.ranked_nodes();
         self.store.read(|state| room::best_successor(state, &places, at, old))
     }
 

@@ -33,14 +33,14 @@ pub(super) fn check_folder(dir: &mut DataDir, store: &Store, id: u64) -> Result<
 }
 
 /// Joins or forms the Raft group, and runs the member until it fails.
-pub(super) async fn take_part(member: &Member, dir: &mut DataDir) -> Result<()> {
-    member.refuse_second().await?;
+pub(super) async fn run_member(member: &Member, dir: &mut DataDir) -> Result<()> {
+    member.check_no_duplicate().await?;
     if let Some(purged) = member.store.gap() {
         close_gap(member, purged).await?;
     }
     let forms = if member.store.has_history() { false } else { first_start(member, dir).await? };
     let group = Group::start(member.config.id, member.config.peers.clone(), member.store.clone()).await?;
-    member.reached();
+    member.record_peer_contact();
     if forms {
         tracing::info!(members = ?member.config.peers, "forming the metadata group");
         group.initialize().await?;
@@ -48,9 +48,9 @@ pub(super) async fn take_part(member: &Member, dir: &mut DataDir) -> Result<()> 
     let group = member.group.get_or_init(|| group);
     tokio::select! {
         fatal = group.stopped() => Err(fatal),
-        removed = member.removed() => Err(removed),
+        removed = member.wait_until_removed() => Err(removed),
         () = duties::follow_leadership(member, group) => Ok(()),
-        () = group.keep_time(|| member.now()) => Ok(()),
+        () = group.run_timers(|| member.now()) => Ok(()),
         joined = join_cluster(member, dir) => joined,
     }
 }
@@ -174,7 +174,7 @@ async fn join_cluster(member: &Member, dir: &mut DataDir) -> Result<()> {
     loop {
         match member.client.join_member(member.config.id, &dir.identity().uuid).await {
             Ok(()) => {
-                member.tell_address().await;
+                member.announce_address().await;
                 return std::future::pending().await;
             }
             Err(error) if error.is_retryable() => tokio::time::sleep(ASK_AGAIN).await,

@@ -16,7 +16,7 @@ impl Member {
     pub(super) fn hello(&self, from: u64) -> Hello {
         let now = self.group.get().map(Group::leadership);
         // Compute these before locking the state, because both read the state too.
-        let (peers, problem) = (self.peers(), now.as_ref().and_then(|now| self.cut_off(now.leads)));
+        let (peers, problem) = (self.peers(), now.as_ref().and_then(|now| self.isolation_reason(now.leads)));
         self.store.read(|state| Hello {
             id: self.config.id,
             cluster: state.cluster,
@@ -64,10 +64,10 @@ impl Member {
                 // A member counts as joining until the change is recorded as complete, since no other change is accepted before
                 // that.
                 joining: state.roster.joining.contains_key(&id)
-                    || members.get(&id).is_none_or(|member| !member.votes),
+                    || members.get(&id).is_none_or(|member| !member.is_voter),
                 leaving: state.roster.leaving.contains(&id)
                     || state.roster.joining.values().any(|old| *old == Some(id)),
-                lacks: members.get(&id).and_then(|member| member.lacks),
+                lacks: members.get(&id).and_then(|member| member.lag_entries),
             };
             let opened = state.volumes.iter().filter(|(_, volume)| volume.writer.is_some());
             let writer = |(id, volume): (&VolumeId, &VolumeRecord)| {

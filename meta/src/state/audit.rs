@@ -143,7 +143,7 @@ impl Audit {
 
 impl MetaState {
     /// Stores the records, skipping duplicates.
-    pub(super) fn keep(&mut self, records: &[AuditRecord]) -> Result<Applied> {
+    pub(super) fn append_audit_records(&mut self, records: &[AuditRecord]) -> Result<Applied> {
         let Audit { count, kept } = &mut self.audit;
         for record in records {
             let kept = kept.entry(record.class).or_default();

@@ -20,7 +20,7 @@ use crate::{MetaError, Origin, Result, VolumeInfo};
 const ARCHIVE_MAX: usize = 1000;
 
 /// A volume and the epoch that the caller believes to be its current one.
-pub(crate) type Known = (VolumeId, VolumeEpoch);
+pub(crate) type VolumeAtEpoch = (VolumeId, VolumeEpoch);
 
 /// The record of a volume's most recent name swap.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,13 +84,13 @@ impl MetaState {
                 origin.archive.len()
             )));
         }
-        self.create_kept(id, name, shape, alive)?;
+        self.create_with_encryption(id, name, shape, alive)?;
         self.volume_mut(id)?.origin = Some(origin.clone());
         self.volume_info(id).map(Applied::Volume)
     }
 
     /// Returns the volume if it no longer depends on an origin for any page. Fails unless `epoch` is current.
-    pub(crate) fn without_origin(&self, (id, epoch): Known) -> Result<Option<VolumeInfo>> {
+    pub(crate) fn without_origin(&self, (id, epoch): VolumeAtEpoch) -> Result<Option<VolumeInfo>> {
         let volume = self.volume(id)?;
         check_epoch(volume, epoch)?;
         let needs = volume.origin.as_ref().is_some_and(|origin| origin.copying != Copying::Done);
@@ -107,7 +107,7 @@ impl MetaState {
     }
 
     /// Whether exactly this swap is the most recent one of both volumes, so that a repeated request has no effect.
-    pub(crate) fn names_exchanged(&self, a: Known, b: Known) -> Result<bool> {
+    pub(crate) fn names_exchanged(&self, a: VolumeAtEpoch, b: VolumeAtEpoch) -> Result<bool> {
         let (one, other) = (self.volume(a.0)?, self.volume(b.0)?);
         let has = |volume: &VolumeRecord, before: VolumeEpoch, with: VolumeId| {
             volume.exchange.as_ref().is_some_and(|last| (last.before, last.with) == (before, with))
@@ -115,7 +115,7 @@ impl MetaState {
         Ok(has(one, a.1, b.0) && has(other, b.1, a.0))
     }
 
-    pub(super) fn exchange_names(&mut self, a: Known, b: Known) -> Result<Applied> {
+    pub(super) fn exchange_names(&mut self, a: VolumeAtEpoch, b: VolumeAtEpoch) -> Result<Applied> {
         if self.names_exchanged(a, b)? {
             return Ok(Applied::Done);
         }

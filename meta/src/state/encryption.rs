@@ -62,11 +62,11 @@ impl MetaState {
         if let Some(known) = self.encrypted_volume(name)? {
             return Ok(Applied::Volume(known));
         }
-        self.create_kept(id, name, (shape.0, shape.1, true), alive)
+        self.create_with_encryption(id, name, (shape.0, shape.1, true), alive)
     }
 
     /// Like [`MetaState::create_volume`], but restricted to nodes that encrypt if `encrypted` is set.
-    pub(super) fn create_kept(
+    pub(super) fn create_with_encryption(
         &mut self,
         id: VolumeId,
         name: &str,

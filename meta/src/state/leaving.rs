@@ -19,14 +19,14 @@ const NAMED: usize = 5;
 /// The storage nodes that are draining or were removed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Leaving {
+pub struct DecommissionedNodes {
     /// The nodes that get no new segments.
     pub draining: BTreeSet<NodeId>,
     /// The removed nodes, with the UUIDs of their data folders.
     pub removed: BTreeMap<NodeId, String>,
 }
 
-impl Leaving {
+impl DecommissionedNodes {
     /// Whether no node is draining or removed, so that serialization can omit this value.
     #[must_use]
     pub fn is_empty(&self) -> bool {

@@ -96,12 +96,12 @@ impl MetaState {
     /// Chooses the node that would replace `old`: a live node in the same zone that holds no current or stale segment of the
     /// group, and that the writer cannot mistake for a member. The least loaded node wins, then the lowest id.
     pub fn successor(&self, at: (VolumeId, PgId), old: NodeId, alive: &BTreeSet<NodeId>) -> Result<NodeId> {
-        self.successor_by(&self.segments_per_node(), at, old, alive)
+        self.successor_with_load(&self.segments_per_node(), at, old, alive)
     }
 
     /// Like [`MetaState::successor`], with the number of segments per node precomputed in `load`, for callers that check many
     /// groups.
-    pub(crate) fn successor_by(
+    pub(crate) fn successor_with_load(
         &self,
         load: &BTreeMap<NodeId, usize>,
         (volume, pg): (VolumeId, PgId),

@@ -15,7 +15,7 @@ impl MetaState {
     pub(super) fn join_member(&mut self, id: u64, uuid: &str) -> Result<Applied> {
         check_name("uuid", uuid)?;
         if self.roster.removed.contains_key(&id) {
-            return Err(MetaError::refused(was_removed(id)));
+            return Err(MetaError::refused(removed_member_message(id)));
         }
         match self.members.get(&id) {
             Some(known) if known != uuid => Err(MetaError::refused(format!(
@@ -73,7 +73,7 @@ impl MetaState {
 }
 
 /// Returns the error text for a metadata member that was removed from the group.
-pub(crate) fn was_removed(id: u64) -> String {
+pub(crate) fn removed_member_message(id: u64) -> String {
     format!(
         "metadata member {id} was removed from its group, which needs nothing of its data folder. Stop its process for good; to run one \
          here again, give it an empty folder and a new number, and add it with `sextant meta add`"

@@ -19,7 +19,7 @@ const WRITE_QUORUM: usize = 4;
 
 /// How many of a new protection group's nodes must be alive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Need {
+pub(super) enum LivenessRequirement {
     /// All six nodes must be alive. Used for a new volume.
     AllAlive,
     /// Live nodes are preferred, but a live write quorum is enough, so that a volume can grow while a zone is down. The other
@@ -33,7 +33,7 @@ impl MetaState {
         &self,
         (volume, segments): (VolumeId, Segments),
         alive: &BTreeSet<NodeId>,
-        need: Need,
+        need: LivenessRequirement,
     ) -> Result<Vec<PgMember>> {
         let load = self.segments_per_node();
         let mut members = Vec::with_capacity(AZS * COPIES_PER_AZ);
@@ -46,7 +46,7 @@ impl MetaState {
                     let (is_dead, drains) = (!alive.contains(id), self.leaving.draining.contains(id));
                     (is_dead, drains, load.get(id).copied().unwrap_or(0), *id)
                 })
-                .filter(|(dead, ..)| !dead || need == Need::WriteQuorumAlive)
+                .filter(|(dead, ..)| !dead || need == LivenessRequirement::WriteQuorumAlive)
                 .collect();
             candidates.sort_unstable();
             let chosen: Vec<NodeId> = candidates.iter().take(COPIES_PER_AZ).map(|(.., node)| *node).collect();
@@ -85,7 +85,7 @@ impl MetaState {
     /// Returns the number of segments on each node that has any.
     pub(crate) fn segments_per_node(&self) -> BTreeMap<NodeId, usize> {
         let mut load = BTreeMap::new();
-        for (group, count) in self.volumes.values().flat_map(VolumeRecord::runs) {
+        for (group, count) in self.volumes.values().flat_map(VolumeRecord::identical_group_runs) {
             for member in &group.members {
                 *load.entry(member.node).or_insert(0) += count;
             }
@@ -93,7 +93,7 @@ impl MetaState {
         load
     }
 
-    fn not_enough(&self, volume: VolumeId, alive: &BTreeSet<NodeId>, need: Need) -> MetaError {
+    fn not_enough(&self, volume: VolumeId, alive: &BTreeSet<NodeId>, need: LivenessRequirement) -> MetaError {
         let count = |az: AzId| {
             let in_az =
                 || self.nodes.iter().filter(|(id, node)| node.az == az && self.may_hold(volume, **id));
@@ -102,8 +102,8 @@ impl MetaState {
         };
         let have: Vec<String> = (0..AZS as u16).map(|az| count(AzId(az))).collect();
         let needed = match need {
-            Need::AllAlive => "two living storage nodes in each of three zones".to_owned(),
-            Need::WriteQuorumAlive => {
+            LivenessRequirement::AllAlive => "two living storage nodes in each of three zones".to_owned(),
+            LivenessRequirement::WriteQuorumAlive => {
                 format!("two storage nodes in each of three zones, {WRITE_QUORUM} of them alive")
             }
         };

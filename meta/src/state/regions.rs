@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use sextant_redo::{Copying, Geometry, NodeId, Segments, VolumeId};
 
 use super::{Applied, MetaState, check_epoch};
-use crate::region::{Left, Region, RegionChange, Upstream};
+use crate::region::{FormerUpstream, Region, RegionChange, Upstream};
 use crate::{MetaError, Result, VolumeInfo};
 
 /// The maximum length in bytes of an archive's address, and (below) the maximum number of upstream metadata addresses.
@@ -56,7 +56,7 @@ impl MetaState {
         if follows.begins.is_none() {
             return Err(MetaError::refused("a new volume follows from a point on, and none was named"));
         }
-        self.create_kept(id, name, shape, alive)?;
+        self.create_with_encryption(id, name, shape, alive)?;
         self.volume_mut(id)?.region.follows = Some(follows.clone());
         self.volume_info(id).map(Applied::Volume)
     }
@@ -100,7 +100,7 @@ impl MetaState {
             RegionChange::Leave { epoch, lsn } => {
                 check_epoch(volume, *epoch)?;
                 if let Some(Upstream { cluster, volume: whom, .. }) = volume.region.follows.take() {
-                    volume.region.left = Some(Left { cluster, volume: whom, lsn: *lsn });
+                    volume.region.left = Some(FormerUpstream { cluster, volume: whom, lsn: *lsn });
                 }
             }
             RegionChange::Bound { rpo_ms } => volume.region.rpo_ms = *rpo_ms,

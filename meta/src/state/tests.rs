@@ -287,7 +287,7 @@ fn commands() -> impl Strategy<Value = Vec<Command>> {
 }
 
 /// Redirects a command to an existing volume, because ids are log indexes, which random commands rarely hit.
-fn aim(state: &MetaState, mut command: Command) -> Command {
+fn target_existing_volume(state: &MetaState, mut command: Command) -> Command {
     let known: Vec<VolumeId> = state.volumes.keys().copied().collect();
     if let Command::Acquire { volume, .. }
     | Command::Release { volume, .. }
@@ -310,9 +310,9 @@ fn aim(state: &MetaState, mut command: Command) -> Command {
     {
         *node = *known;
     }
-    replacing::aim(state, &mut command);
-    dropped_copies::aim(state, &mut command);
-    branches::aim(state, &mut command);
+    replacing::target_existing_members(state, &mut command);
+    dropped_copies::target_former_member(state, &mut command);
+    branches::target_existing_volumes(state, &mut command);
     command
 }
 
@@ -362,7 +362,7 @@ proptest! {
         let mut log = Vec::new();
         for (at, command) in commands.into_iter().enumerate() {
             let index = at as u64 + 1;
-            let command = aim(&state, command);
+            let command = target_existing_volume(&state, command);
             let before = state.clone();
             let outcome = state.apply(index, &command);
             if outcome.0.is_err() {

@@ -7,14 +7,14 @@ use sextant_redo::{
 };
 
 use super::nodes::check_name;
-use super::placement::Need;
+use super::placement::LivenessRequirement;
 use super::{Applied, MetaState, PgMember, PgRecord, VolumeRecord, check_epoch, pg_index};
 use crate::region::Region;
 use crate::{Member, MetaError, PgInfo, Result, VolumeInfo, WriterInfo};
 
 impl VolumeRecord {
     /// Returns the protection groups in order, with each run of identical groups collapsed into one group and a count.
-    pub(crate) fn runs(&self) -> impl Iterator<Item = (&PgRecord, usize)> {
+    pub(crate) fn identical_group_runs(&self) -> impl Iterator<Item = (&PgRecord, usize)> {
         let is_plain = |group: &PgRecord| {
             group.replacements.is_empty() && group.former.is_empty() && group.left.is_empty()
         };
@@ -41,7 +41,7 @@ impl MetaState {
         if geometry.pages_per_pg == 0 {
             return Err(MetaError::refused("a protection group must hold at least one page"));
         }
-        let members = self.place((id, segments), alive, Need::AllAlive)?;
+        let members = self.place((id, segments), alive, LivenessRequirement::AllAlive)?;
         let volume = VolumeRecord {
             name: name.to_owned(),
             geometry,
@@ -125,7 +125,7 @@ impl MetaState {
             )));
         }
         if pg_index(pg) == have {
-            let members = self.place((id, volume.segments), alive, Need::WriteQuorumAlive)?;
+            let members = self.place((id, volume.segments), alive, LivenessRequirement::WriteQuorumAlive)?;
             let volume = self.volume_mut(id)?;
             volume.pgs.push(PgRecord::new(members));
             volume.geometry_epoch.0 += 1;
@@ -161,7 +161,7 @@ impl MetaState {
     pub fn volume_info(&self, id: VolumeId) -> Result<VolumeInfo> {
         let volume = self.volume(id)?;
         let mut pgs = Vec::with_capacity(volume.pgs.len());
-        for (record, count) in volume.runs() {
+        for (record, count) in volume.identical_group_runs() {
             let first = pgs.len() as u32;
             let info = self.pg_info(PgId(first), record)?;
             pgs.extend((first..first + count as u32).map(|pg| PgInfo { pg: PgId(pg), ..info.clone() }));

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_redo::{AzId, Feature, MembershipEpoch, NodeId, SegmentKind, VolumeId};
 
-use super::placement::{AZS, COPIES_PER_AZ, Need};
+use super::placement::{AZS, COPIES_PER_AZ, LivenessRequirement};
 use super::{Applied, MetaState, PgMember};
 use crate::{MetaError, Result};
 
@@ -30,12 +30,13 @@ impl MetaState {
         &self,
         volume: VolumeId,
         alive: &BTreeSet<NodeId>,
-        need: Need,
+        need: LivenessRequirement,
     ) -> Option<Vec<PgMember>> {
         let required = usize::from(self.zones?);
         let load = self.segments_per_node();
         let usable = |id: &NodeId| {
-            self.may_hold(volume, *id) && (alive.contains(id) || need == Need::WriteQuorumAlive)
+            self.may_hold(volume, *id)
+                && (alive.contains(id) || need == LivenessRequirement::WriteQuorumAlive)
         };
         let mut left: Vec<(AzId, NodeId)> =
             self.nodes.iter().filter(|(id, _)| usable(id)).map(|(id, node)| (node.az, *id)).collect();

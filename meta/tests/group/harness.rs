@@ -136,7 +136,7 @@ impl Cluster {
     }
 
     /// Registers two nodes in each zone, and sends their heartbeats until the returned `Beats` is dropped.
-    pub(crate) async fn with_nodes(&self) -> (ClusterId, Vec<NodeId>, Beats) {
+    pub(crate) async fn with_nodes(&self) -> (ClusterId, Vec<NodeId>, HeartbeatTask) {
         let client = self.client();
         let mut ids = Vec::new();
         let mut named = None;
@@ -150,17 +150,17 @@ impl Cluster {
             named = Some(cluster);
             ids.push(id);
         }
-        let beats = Beats::start(client, ids.clone());
+        let beats = HeartbeatTask::start(client, ids.clone());
         (named.unwrap(), ids, beats)
     }
 }
 
 /// A background task that sends the heartbeats of storage nodes.
-pub(crate) struct Beats(tokio::task::JoinHandle<()>);
+pub(crate) struct HeartbeatTask(tokio::task::JoinHandle<()>);
 
-impl Beats {
-    pub(crate) fn start(client: MetaClient, ids: Vec<NodeId>) -> Beats {
-        Beats(tokio::spawn(async move {
+impl HeartbeatTask {
+    pub(crate) fn start(client: MetaClient, ids: Vec<NodeId>) -> HeartbeatTask {
+        HeartbeatTask(tokio::spawn(async move {
             loop {
                 for id in &ids {
                     // Ignore errors, because there is no leader during an election.
@@ -172,7 +172,7 @@ impl Beats {
     }
 }
 
-impl Drop for Beats {
+impl Drop for HeartbeatTask {
     fn drop(&mut self) {
         self.0.abort();
     }

@@ -3,7 +3,7 @@
 use sextant_meta::{MetaClient, MetaError};
 use sextant_redo::{AzId, Geometry, Segments};
 
-use crate::harness::{Beats, Cluster, eventually};
+use crate::harness::{Cluster, HeartbeatTask, eventually};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_removed_node_is_told_to_stop_and_its_folder_is_refused() {
@@ -17,7 +17,7 @@ async fn a_removed_node_is_told_to_stop_and_its_folder_is_refused() {
     let (addr, http) = (([127, 0, 0, 1], 20_010).into(), ([127, 0, 0, 1], 21_010).into());
     let register = || client.register_node("spare", AzId(0), addr, http, Some(id));
     let (_, spare) = register().await.unwrap();
-    let _more = Beats::start(client.clone(), vec![spare]);
+    let _more = HeartbeatTask::start(client.clone(), vec![spare]);
     client.drain_node(spare, true).await.unwrap();
     let view = client.cluster().await.unwrap();
     let draining: Vec<_> = view.nodes.iter().filter(|node| node.draining).map(|node| node.id).collect();

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use sextant_meta::promotion::Standing;
-use sextant_meta::{Attended, Candidate, Grant, MetaClient, MetaError};
+use sextant_meta::{Candidate, CandidateReply, Grant, MetaClient, MetaError};
 use sextant_redo::{Geometry, Segments, VolumeEpoch, VolumeId};
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
@@ -27,7 +27,7 @@ fn wait(client: &MetaClient, candidate: Candidate) -> JoinHandle<Grant> {
     tokio::spawn(async move {
         loop {
             match client.attend(&candidate).await {
-                Ok(Attended::Granted(grant)) => return grant,
+                Ok(CandidateReply::Granted(grant)) => return grant,
                 Ok(_) => {}
                 Err(error) => assert!(error.is_retryable(), "{error}"),
             }
@@ -128,7 +128,7 @@ async fn followers_and_routers_are_told_of_a_new_writer_at_once() {
     assert!(!told.is_finished() && !routed.is_finished());
     let second = client.acquire_writer(volume, "w", "db:1", "db:2").await.unwrap().epoch;
     match timeout(LIMIT, told).await.unwrap().unwrap().unwrap() {
-        Attended::Writer { epoch, writer, .. } => {
+        CandidateReply::Writer { epoch, writer, .. } => {
             assert_eq!((epoch, writer.unwrap().instance.as_str()), (second, "w"));
         }
         other => panic!("{other:?}"),

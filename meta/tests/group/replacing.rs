@@ -6,7 +6,7 @@ use sextant_meta::{MetaClient, MetaError, PgInfo, Replacement};
 use sextant_redo::{AzId, Geometry, MembershipEpoch, NodeId, PgId, Segments};
 use tokio::time::sleep;
 
-use crate::harness::{Beats, Cluster, eventually};
+use crate::harness::{Cluster, HeartbeatTask, eventually};
 
 const GEOMETRY: Geometry = Geometry { pages_per_pg: 64 };
 
@@ -30,7 +30,7 @@ async fn a_silent_node_is_replaced_unless_it_returns_first() {
     let (old, new) = (nodes[0], spare(&client).await);
     drop(beats);
     let others: Vec<NodeId> = nodes[1..].iter().copied().chain([new]).collect();
-    let beats = Beats::start(client.clone(), others.clone());
+    let beats = HeartbeatTask::start(client.clone(), others.clone());
     sleep(Duration::from_secs(5)).await;
     assert!(group(&client).await.replacements.is_empty(), "not yet");
     let begun = eventually("the silent node is replaced", || async {
@@ -41,7 +41,7 @@ async fn a_silent_node_is_replaced_unless_it_returns_first() {
     assert_eq!(begun.replacements, [Replacement { old, new, hydrated: false, automatic: true }]);
     assert_eq!((begun.membership, begun.members.len()), (MembershipEpoch(2), 7));
     drop(beats);
-    let _beats = Beats::start(client.clone(), others.into_iter().chain([old]).collect());
+    let _beats = HeartbeatTask::start(client.clone(), others.into_iter().chain([old]).collect());
     let reverted = eventually("it is back", || async {
         let group = group(&client).await;
         group.replacements.is_empty().then_some(group)
@@ -66,7 +66,7 @@ async fn an_operator_replaces_a_living_node_step_by_step() {
     let nobody = client.successor(volume, pg, old).await.unwrap_err();
     assert!(matches!(nobody, MetaError::NotEnoughNodes { .. }), "{nobody}");
     let new = spare(&client).await;
-    let _spare = Beats::start(client.clone(), vec![new]);
+    let _spare = HeartbeatTask::start(client.clone(), vec![new]);
     assert_eq!(client.successor(volume, pg, old).await.unwrap(), new);
     assert!(group(&client).await.replacements.is_empty(), "asking changes nothing");
     let begun = client.begin_replacement(volume, pg, first, old).await.unwrap();

@@ -47,7 +47,7 @@ const PLAIN_FOR: Duration = Duration::from_secs(5);
 /// The first byte of a TLS connection. Neither our frames nor HTTP begin with it.
 const HANDSHAKE_RECORD: u8 = 0x16;
 
-static INSIDE: OnceLock<Arc<Inside>> = OnceLock::new();
+static INSIDE: OnceLock<Arc<ClusterTls>> = OnceLock::new();
 
 /// The policy for peers without a cluster certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
@@ -96,7 +96,7 @@ pub fn start(dir: &Path, mode: Mode) -> Result<(), TlsError> {
     if INSIDE.get().is_some() {
         return Ok(());
     }
-    let inside = Arc::new(Inside::load(dir, mode)?);
+    let inside = Arc::new(ClusterTls::load(dir, mode)?);
     if INSIDE.set(Arc::clone(&inside)).is_ok() {
         // Use a dedicated thread, because roles have different kinds of runtime and a hung file system must not stall any of them.
         let watch = move || {
@@ -182,7 +182,7 @@ pub async fn accept(stream: TcpStream) -> Result<Stream, NetError> {
 }
 
 /// Like [`accept`], but also admits clients without a certificate. [`Stream::is_certified`] distinguishes them.
-pub(crate) async fn accept_anybody(stream: TcpStream) -> Result<Stream, NetError> {
+pub(crate) async fn accept_public(stream: TcpStream) -> Result<Stream, NetError> {
     match INSIDE.get() {
         None => Ok(Stream::Plain(stream)),
         Some(inside) => inside.accept(stream, &inside.keys().anybody, true).await,
@@ -196,7 +196,7 @@ async fn open(addr: impl ToSocketAddrs) -> io::Result<TcpStream> {
 }
 
 /// The process-wide cluster TLS state.
-struct Inside {
+struct ClusterTls {
     dir: PathBuf,
     mode: Mode,
     keys: RwLock<Arc<Keys>>,
@@ -204,11 +204,16 @@ struct Inside {
     plain: Mutex<BTreeMap<SocketAddr, Instant>>,
 }
 
-impl Inside {
-    fn load(dir: &Path, mode: Mode) -> Result<Inside, TlsError> {
+impl ClusterTls {
+    fn load(dir: &Path, mode: Mode) -> Result<ClusterTls, TlsError> {
         let keys = Keys::load(dir)?;
         keys.show_end();
-        Ok(Inside { dir: dir.to_owned(), mode, keys: RwLock::new(Arc::new(keys)), plain: Mutex::default() })
+        Ok(ClusterTls {
+            dir: dir.to_owned(),
+            mode,
+            keys: RwLock::new(Arc::new(keys)),
+            plain: Mutex::default(),
+        })
     }
 
     fn keys(&self) -> Arc<Keys> {

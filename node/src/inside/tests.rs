@@ -36,10 +36,10 @@ impl Authority {
         files.into_iter().for_each(|(name, text)| std::fs::write(dir.join(name), text).expect("written"));
     }
 
-    fn process(&self, mode: Mode) -> (Inside, TempDir) {
+    fn process(&self, mode: Mode) -> (ClusterTls, TempDir) {
         let dir = tempfile::tempdir().expect("a folder");
         self.sign(dir.path(), NAME);
-        (Inside::load(dir.path(), mode).expect("good files"), dir)
+        (ClusterTls::load(dir.path(), mode).expect("good files"), dir)
     }
 }
 
@@ -50,14 +50,14 @@ async fn sockets() -> (TcpStream, TcpStream) {
     (client.expect("connects"), served.expect("accepted").0)
 }
 
-impl Inside {
+impl ClusterTls {
     async fn serve(&self, stream: TcpStream) -> Result<Stream, NetError> {
         self.accept(stream, &self.keys().members, self.mode == Mode::Accept).await
     }
 }
 
 /// Connects two processes and returns both ends.
-async fn between(client: &Inside, server: &Inside) -> (io::Result<Stream>, Result<Stream, NetError>) {
+async fn between(client: &ClusterTls, server: &ClusterTls) -> (io::Result<Stream>, Result<Stream, NetError>) {
     let (near, far) = sockets().await;
     tokio::join!(client.secure(near), server.serve(far))
 }

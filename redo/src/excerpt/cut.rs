@@ -8,27 +8,27 @@ use sextant_layout::node::{
 use sextant_layout::row::is_null;
 use sextant_layout::version::{DELETED, HEADER, TRANSACTION};
 
-use super::{ROWS_END, Selection, Test, row_from};
+use super::{Predicate, ROWS_END, Selection, row_from};
 use crate::codec::{put_byte_string, put_varint};
 use crate::{PAGE_SIZE, page};
 
 /// A filter that applies one `Selection` to table leaves.
-pub struct Cutter<'s> {
+pub struct PageFilter<'s> {
     selection: &'s Selection,
     /// The substring searcher for each `Contains` predicate, by position.
     finders: Vec<Option<Finder<'s>>>,
     writers: Vec<[u8; 8]>,
 }
 
-impl<'s> Cutter<'s> {
+impl<'s> PageFilter<'s> {
     /// Creates a filter that can be reused for any number of pages.
     #[must_use]
-    pub fn new(selection: &'s Selection) -> Cutter<'s> {
-        let finder = |(_, test): &'s (usize, Test)| match test {
-            Test::Contains(text) => Some(Finder::new(text)),
+    pub fn new(selection: &'s Selection) -> PageFilter<'s> {
+        let finder = |(_, test): &'s (usize, Predicate)| match test {
+            Predicate::Contains(text) => Some(Finder::new(text)),
             _ => None,
         };
-        Cutter { selection, finders: selection.tests.iter().map(finder).collect(), writers: Vec::new() }
+        PageFilter { selection, finders: selection.tests.iter().map(finder).collect(), writers: Vec::new() }
     }
 
     /// Returns the encoded filtered page. Returns `None` if the page is not a valid leaf or the result would be larger than a
@@ -97,17 +97,17 @@ impl<'s> Cutter<'s> {
             let (is_null, value) =
                 (is_null(row, *column)?, self.selection.shape.offsets.plain_value(row, *column)?);
             let passes = match test {
-                Test::Null => is_null,
+                Predicate::Null => is_null,
                 _ if is_null => false,
-                Test::NotNull => true,
-                Test::Within(ranges) => {
+                Predicate::NotNull => true,
+                Predicate::Within(ranges) => {
                     let value = signed(value)?;
                     ranges.iter().any(|range| range.contains(&value))
                 }
-                Test::Among(texts) => texts.iter().any(|text| text == value),
-                Test::StartsWith(text) => value.starts_with(text),
-                Test::EndsWith(text) => value.ends_with(text),
-                Test::Contains(_) => finder.as_ref()?.find(value).is_some(),
+                Predicate::Among(texts) => texts.iter().any(|text| text == value),
+                Predicate::StartsWith(text) => value.starts_with(text),
+                Predicate::EndsWith(text) => value.ends_with(text),
+                Predicate::Contains(_) => finder.as_ref()?.find(value).is_some(),
             };
             if !passes {
                 return Some(false);

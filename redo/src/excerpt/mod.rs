@@ -33,8 +33,8 @@ use bytes::Bytes;
 use crate::codec::{DecodeError, Reader};
 use crate::{Lsn, PAGE_SIZE, PageId};
 
-pub use cut::Cutter;
-pub use selection::{Column, Selection, Test};
+pub use cut::PageFilter;
+pub use selection::{Column, Predicate, Selection};
 
 /// The exclusive upper bound of row IDs. A table's tree stores its large values at and above it.
 pub const ROWS_END: u64 = 1 << 63;
@@ -50,7 +50,7 @@ pub fn row_from(key: &[u8]) -> u64 {
 
 /// A table leaf that a storage node has reduced to the requested rows and columns.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Excerpt {
+pub struct FilteredPage {
     /// The page LSN of the leaf.
     pub lsn: Lsn,
     /// The root page of the leaf's tree.
@@ -61,9 +61,9 @@ pub struct Excerpt {
     writers: Bytes,
 }
 
-impl Excerpt {
+impl FilteredPage {
     /// Decodes the output of [`Cutter::cut`].
-    pub fn decode(bytes: &Bytes) -> Result<Excerpt, DecodeError> {
+    pub fn decode(bytes: &Bytes) -> Result<FilteredPage, DecodeError> {
         let mut r = Reader::new(bytes);
         let (lsn, root, ids) = (Lsn(r.u64()?), PageId(r.u64()?), r.u64()?..r.u64()?);
         let len = r.u16()?.into();
@@ -72,7 +72,7 @@ impl Excerpt {
         if bytes.len() > PAGE_SIZE || !writers.len().is_multiple_of(size_of::<u64>()) {
             return Err(DecodeError::OutOfRange { what: "length of an excerpt" });
         }
-        Ok(Excerpt { lsn, root, ids, rows, writers })
+        Ok(FilteredPage { lsn, root, ids, rows, writers })
     }
 
     /// Returns the approximate size on the wire, in bytes.

@@ -39,7 +39,7 @@ pub struct Column {
 
 /// A predicate on one column. NULL satisfies only `Null`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Test {
+pub enum Predicate {
     /// The value is NULL.
     Null,
     /// The value is not NULL.
@@ -62,7 +62,7 @@ pub struct Selection {
     columns: Vec<Column>,
     pub(super) shape: Shape,
     /// The predicates, each with its column index.
-    pub(super) tests: Vec<(usize, Test)>,
+    pub(super) tests: Vec<(usize, Predicate)>,
 }
 
 impl Selection {
@@ -74,14 +74,16 @@ impl Selection {
     }
 
     /// Adds a predicate. Returns false and changes nothing if it does not suit the column's type or exceeds the limits.
-    pub fn require(&mut self, column: usize, test: Test) -> bool {
+    pub fn require(&mut self, column: usize, test: Predicate) -> bool {
         let Some(Column { size, .. }) = self.columns.get(column) else { return false };
         let is_text = |text: &Vec<u8>| *size == 0 && text.len() <= TEXT_MAX;
         let suits = match &test {
-            Test::Null | Test::NotNull => true,
-            Test::Within(ranges) => matches!(size, 1 | 2 | 4 | 8) && ranges.len() <= VALUES_MAX,
-            Test::Among(texts) => texts.iter().all(is_text) && (1..=VALUES_MAX).contains(&texts.len()),
-            Test::StartsWith(text) | Test::EndsWith(text) | Test::Contains(text) => is_text(text),
+            Predicate::Null | Predicate::NotNull => true,
+            Predicate::Within(ranges) => matches!(size, 1 | 2 | 4 | 8) && ranges.len() <= VALUES_MAX,
+            Predicate::Among(texts) => texts.iter().all(is_text) && (1..=VALUES_MAX).contains(&texts.len()),
+            Predicate::StartsWith(text) | Predicate::EndsWith(text) | Predicate::Contains(text) => {
+                is_text(text)
+            }
         };
         let is_taken = suits && self.tests.len() < TESTS_MAX;
         self.tests.extend(is_taken.then_some((column, test)));
@@ -111,7 +113,7 @@ impl Selection {
         let mut selection = Selection::new(columns).ok_or(DecodeError::OutOfRange { what })?;
         while !r.is_empty() {
             let what = "test of a selection";
-            if !selection.require(r.varint_at_most(COLUMNS_MAX, what)?, Test::decode(r)?) {
+            if !selection.require(r.varint_at_most(COLUMNS_MAX, what)?, Predicate::decode(r)?) {
                 return Err(DecodeError::OutOfRange { what });
             }
         }
@@ -119,41 +121,41 @@ impl Selection {
     }
 }
 
-impl Test {
+impl Predicate {
     fn encode(&self, out: &mut Vec<u8>) {
         let mut with_text = |tag, text| {
             out.push(tag);
             put_byte_string(out, text);
         };
         match self {
-            Test::StartsWith(text) => with_text(STARTS_WITH, text),
-            Test::EndsWith(text) => with_text(ENDS_WITH, text),
-            Test::Contains(text) => with_text(CONTAINS, text),
-            Test::Null => out.push(NULL),
-            Test::NotNull => out.push(NOT_NULL),
-            Test::Within(ranges) => {
+            Predicate::StartsWith(text) => with_text(STARTS_WITH, text),
+            Predicate::EndsWith(text) => with_text(ENDS_WITH, text),
+            Predicate::Contains(text) => with_text(CONTAINS, text),
+            Predicate::Null => out.push(NULL),
+            Predicate::NotNull => out.push(NOT_NULL),
+            Predicate::Within(ranges) => {
                 out.extend([WITHIN, ranges.len() as u8]);
                 let ends = ranges.iter().flat_map(|range| [range.start(), range.end()]);
                 out.extend(ends.flat_map(|end| end.to_le_bytes()));
             }
-            Test::Among(texts) => {
+            Predicate::Among(texts) => {
                 out.extend([AMONG, texts.len() as u8]);
                 texts.iter().for_each(|text| put_byte_string(out, text));
             }
         }
     }
 
-    fn decode(r: &mut Reader<'_>) -> Result<Test, DecodeError> {
+    fn decode(r: &mut Reader<'_>) -> Result<Predicate, DecodeError> {
         let text = |r: &mut Reader<'_>| r.byte_string(TEXT_MAX, "text of a test").map(<[u8]>::to_vec);
         let range = |r: &mut Reader<'_>| Ok(r.u64()?.cast_signed()..=r.u64()?.cast_signed());
         Ok(match r.u8()? {
-            NULL => Test::Null,
-            NOT_NULL => Test::NotNull,
-            WITHIN => Test::Within((0..r.u8()?).map(|_| range(r)).collect::<Result<_, DecodeError>>()?),
-            AMONG => Test::Among((0..r.u8()?).map(|_| text(r)).collect::<Result<_, _>>()?),
-            STARTS_WITH => Test::StartsWith(text(r)?),
-            ENDS_WITH => Test::EndsWith(text(r)?),
-            CONTAINS => Test::Contains(text(r)?),
+            NULL => Predicate::Null,
+            NOT_NULL => Predicate::NotNull,
+            WITHIN => Predicate::Within((0..r.u8()?).map(|_| range(r)).collect::<Result<_, DecodeError>>()?),
+            AMONG => Predicate::Among((0..r.u8()?).map(|_| text(r)).collect::<Result<_, _>>()?),
+            STARTS_WITH => Predicate::StartsWith(text(r)?),
+            ENDS_WITH => Predicate::EndsWith(text(r)?),
+            CONTAINS => Predicate::Contains(text(r)?),
             tag => return Err(DecodeError::UnknownTag { what: "test", tag: tag.into() }),
         })
     }

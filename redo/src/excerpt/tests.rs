@@ -49,11 +49,11 @@ fn some_leaf() -> [u8; PAGE_SIZE] {
     ])
 }
 
-fn cut(selection: &Selection, page: &[u8; PAGE_SIZE]) -> Option<Excerpt> {
-    Cutter::new(selection).cut(page).map(|bytes| Excerpt::decode(&bytes.into()).unwrap())
+fn cut(selection: &Selection, page: &[u8; PAGE_SIZE]) -> Option<FilteredPage> {
+    PageFilter::new(selection).cut(page).map(|bytes| FilteredPage::decode(&bytes.into()).unwrap())
 }
 
-fn rows(selection: &Selection, excerpt: &Excerpt) -> Vec<(u64, Vec<u8>)> {
+fn rows(selection: &Selection, excerpt: &FilteredPage) -> Vec<(u64, Vec<u8>)> {
     let (mut bytes, mut places) = (vec![1, 2, 3], Vec::new());
     excerpt.unpack(selection, &mut bytes, |id, place| places.push((id, place))).unwrap();
     places.into_iter().map(|(id, place)| (id, bytes[place].to_vec())).collect()
@@ -77,14 +77,14 @@ fn columns_that_nobody_wants_come_as_null_and_odd_rows_whole() {
 fn rows_that_fail_a_test_are_left_out_and_their_writers_are_not() {
     let text = |text: &str| text.as_bytes().to_vec();
     for (column, test, ids) in [
-        (0, Test::Null, &[900][..]),
-        (0, Test::NotNull, &[1, 2]),
-        (0, Test::Within(vec![i64::MIN..=0]), &[1]),
-        (2, Test::Within(vec![0..=0, 2..=3]), &[2]),
-        (1, Test::Among(vec![text(""), text("plum")]), &[900]),
-        (3, Test::StartsWith(text("t")), &[2]),
-        (1, Test::EndsWith(text("le")), &[1]),
-        (1, Test::Contains(text("pl")), &[1, 900]),
+        (0, Predicate::Null, &[900][..]),
+        (0, Predicate::NotNull, &[1, 2]),
+        (0, Predicate::Within(vec![i64::MIN..=0]), &[1]),
+        (2, Predicate::Within(vec![0..=0, 2..=3]), &[2]),
+        (1, Predicate::Among(vec![text(""), text("plum")]), &[900]),
+        (3, Predicate::StartsWith(text("t")), &[2]),
+        (1, Predicate::EndsWith(text("le")), &[1]),
+        (1, Predicate::Contains(text("pl")), &[1, 900]),
     ] {
         let mut selection = selection([true; 4]);
         assert!(selection.is_all() && selection.require(column, test.clone()) && !selection.is_all());
@@ -102,11 +102,11 @@ fn rows_that_fail_a_test_are_left_out_and_their_writers_are_not() {
 #[test]
 fn tests_that_do_not_suit_their_column_or_are_too_many_are_not_taken() {
     let mut selection = selection([true; 4]);
-    assert!(!selection.require(1, Test::Within(vec![1..=2])));
-    assert!(!selection.require(0, Test::Contains(vec![1])));
-    assert!(!selection.require(1, Test::Contains(vec![1; 257])));
-    assert!(!selection.require(4, Test::Null));
-    assert_eq!((0..20).filter(|_| selection.require(0, Test::NotNull)).count(), 16);
+    assert!(!selection.require(1, Predicate::Within(vec![1..=2])));
+    assert!(!selection.require(0, Predicate::Contains(vec![1])));
+    assert!(!selection.require(1, Predicate::Contains(vec![1; 257])));
+    assert!(!selection.require(4, Predicate::Null));
+    assert_eq!((0..20).filter(|_| selection.require(0, Predicate::NotNull)).count(), 16);
 }
 
 #[test]
@@ -129,7 +129,7 @@ proptest! {
         damage in prop::collection::vec((prop_oneof![24usize..80, PAGE_SIZE - 340..PAGE_SIZE], any::<u8>()), 1..6),
     ) {
         let (mut page, mut selection) = (some_leaf(), selection(wanted));
-        selection.require(3, Test::Contains(b"t".to_vec()));
+        selection.require(3, Predicate::Contains(b"t".to_vec()));
         damage.into_iter().for_each(|(at, byte)| page[at] = byte);
         if let Some(excerpt) = cut(&selection, &page) {
             prop_assert!(rows(&selection, &excerpt).is_sorted_by_key(|(id, _)| *id));
@@ -142,6 +142,6 @@ proptest! {
             let _ = cut(&selection, &some_leaf());
         }
         let excerpt = [&[0; 32][..], &(bytes.len() as u16).to_le_bytes(), &bytes].concat();
-        let _ = Excerpt::decode(&excerpt.into()).unwrap().unpack(&selection(wanted), &mut Vec::new(), |_, _| {});
+        let _ = FilteredPage::decode(&excerpt.into()).unwrap().unpack(&selection(wanted), &mut Vec::new(), |_, _| {});
     }
 }

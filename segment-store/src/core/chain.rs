@@ -31,7 +31,7 @@ pub struct StoredBatch {
 
 /// The effect of a truncation range on one batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Cut {
+pub struct BatchTruncation {
     /// The batch's position in the hot log.
     pub at: LogAddress,
     /// The batch's records above this LSN are void.
@@ -142,7 +142,7 @@ impl Chain {
 
     /// Removes the records that `ranges` void and returns the affected batches. `added` lists the ranges that are new to this
     /// segment. [`Chain::check_ranges`] must have passed.
-    pub fn truncate(&mut self, ranges: &Truncations, added: &[TruncationRange]) -> Vec<Cut> {
+    pub fn truncate(&mut self, ranges: &Truncations, added: &[TruncationRange]) -> Vec<BatchTruncation> {
         let mut cuts = Vec::new();
         let all: Vec<StoredBatch> = self.batches.values().copied().collect();
         for batch in all {
@@ -152,7 +152,7 @@ impl Chain {
             }
             let kept: Box<[Lsn]> = lsns[..live].into();
             let keep = kept.last().copied().unwrap_or(batch.prev);
-            cuts.push(Cut { at: batch.at, keep });
+            cuts.push(BatchTruncation { at: batch.at, keep });
             if kept.is_empty() {
                 self.batches.remove(&batch.first);
                 self.fresh.remove(&batch.first);

@@ -28,7 +28,7 @@ pub(super) struct PageChain {
 impl PageChain {
     /// Appends a record if its LSN is the highest in the chain, and returns the new length. Otherwise returns `None`.
     #[inline]
-    pub(super) fn push_behind(&mut self, record: PendingRecord) -> Option<usize> {
+    pub(super) fn push_if_newest(&mut self, record: PendingRecord) -> Option<usize> {
         (self.last < record.lsn).then(|| {
             self.last = record.lsn;
             self.records.push(record);

@@ -28,7 +28,7 @@ pub struct Copying {
 
 /// The durable progress of a page copy from peers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Copied {
+pub struct CopyProgress {
     /// The copy point: the copied images contain all records at or below this LSN.
     pub point: Lsn,
     /// The highest VDL that the peers reported.
@@ -44,7 +44,7 @@ const PAGES_MAX: usize = 256;
 
 /// The parameters of a `CopyPages` request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct CopyWanted {
+pub struct CopyRequest {
     pub segment: SegmentId,
     /// The requester's volume and membership epochs.
     pub epochs: Epochs,

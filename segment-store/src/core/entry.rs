@@ -21,7 +21,7 @@ use sextant_redo::{
     TruncationRange, VolumeEpoch, VolumeId,
 };
 
-use super::Copied;
+use super::CopyProgress;
 
 /// A position in a node's hot log: the file number in the upper 32 bits and the byte offset in the lower 32. Addresses sort in
 /// write order.
@@ -67,7 +67,7 @@ pub enum Entry {
     /// The segment and its pages were dropped, and their space is free.
     Dropped(SegmentId),
     /// Progress of a page copy from peers. Written only after a durable checkpoint that includes the copied images.
-    Copied(SegmentId, Copied),
+    Copied(SegmentId, CopyProgress),
 }
 
 /// Why a log entry could not be decoded.
@@ -216,11 +216,11 @@ fn epochs(r: &mut Reader<'_>) -> Result<Epochs, DecodeError> {
     Ok(Epochs { volume: VolumeEpoch(r.u64()?), membership: MembershipEpoch(r.u64()?) })
 }
 
-fn copied(r: &mut Reader<'_>) -> Result<Copied, DecodeError> {
+fn copied(r: &mut Reader<'_>) -> Result<CopyProgress, DecodeError> {
     let (point, vdl, pgmrpl) = (Lsn(r.u64()?), Lsn(r.u64()?), Lsn(r.u64()?));
     let missing = r.u32()? != 0;
     let next = PageId(r.u64()?);
-    Ok(Copied { point, vdl, pgmrpl, next: missing.then_some(next) })
+    Ok(CopyProgress { point, vdl, pgmrpl, next: missing.then_some(next) })
 }
 
 fn range(r: &mut Reader<'_>) -> Result<TruncationRange, DecodeError> {

@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use sextant_redo::{Lsn, PageId};
 
 use super::chains::Chains;
-use super::map::{BLOCK_PAGES, BlockBytes, Looked, MapBlock, PageMap};
-use super::{Cut, LogAddress};
+use super::map::{BLOCK_PAGES, BlockBytes, MapBlock, MapLookup, PageMap};
+use super::{BatchTruncation, LogAddress};
 
 /// A position in the page store file, in units of one page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -76,7 +76,7 @@ impl PagePlan {
 
 /// Returns the prefix of a page's records that is at or below `lsn`.
 #[must_use]
-pub fn up_to(chain: &[PendingRecord], lsn: Lsn) -> &[PendingRecord] {
+pub fn records_up_to(chain: &[PendingRecord], lsn: Lsn) -> &[PendingRecord] {
     &chain[..chain.partition_point(|record| record.lsn <= lsn)]
 }
 
@@ -121,7 +121,7 @@ impl PageIndex {
         let mut all = 0;
         for (page, record) in records {
             // A record that is newer than a pending one is also newer than the image.
-            let pushed = self.pending.get_mut(page).and_then(|chain| chain.push_behind(record));
+            let pushed = self.pending.get_mut(page).and_then(|chain| chain.push_if_newest(record));
             let (added, pending) = match pushed {
                 Some(pending) => (true, pending),
                 None => self.insert_out_of_order(page, record, counts),
@@ -138,7 +138,7 @@ impl PageIndex {
     /// Adds a record that is the page's first pending record or arrived out of order. Returns whether it was new, and the page's
     /// count of pending records.
     fn insert_out_of_order(&mut self, page: PageId, record: PendingRecord, counts: bool) -> (bool, usize) {
-        if let Looked::Known(Some(base)) = self.map.get(page)
+        if let MapLookup::Known(Some(base)) = self.map.get(page)
             && base.lsn >= record.lsn
         {
             return (false, self.pending.get(page).map_or(0, |chain| chain.len()));
@@ -203,7 +203,7 @@ impl PageIndex {
     }
 
     /// Drops the records that truncation cut off.
-    pub fn cut(&mut self, cuts: &[Cut]) {
+    pub fn cut(&mut self, cuts: &[BatchTruncation]) {
         if cuts.is_empty() {
             return;
         }
@@ -217,7 +217,7 @@ impl PageIndex {
     /// The pending records of `page` at or below `lsn`.
     #[must_use]
     pub fn ready(&self, page: PageId, lsn: Lsn) -> &[PendingRecord] {
-        self.pending.get(page).map_or(&[], |chain| up_to(chain, lsn))
+        self.pending.get(page).map_or(&[], |chain| records_up_to(chain, lsn))
     }
 
     /// Returns the plan for building `page` as of `read_point`.
@@ -225,8 +225,8 @@ impl PageIndex {
     pub fn plan(&self, page: PageId, read_point: Lsn) -> PagePlan {
         let wanted = self.ready(page, read_point);
         let (base, block) = match self.map.get(page) {
-            Looked::Known(base) => (base, None),
-            Looked::InBlock(block) => (None, Some(block)),
+            MapLookup::Known(base) => (base, None),
+            MapLookup::InBlock(block) => (None, Some(block)),
         };
         PagePlan { page, base, block, records: wanted.to_vec() }
     }
@@ -276,7 +276,7 @@ impl PageIndex {
         let Some(number) = mapped.into_iter().chain(pending).min() else {
             return Ok((Vec::new(), None));
         };
-        if let Looked::InBlock(block) = self.map.get(PageId(number * BLOCK_PAGES)) {
+        if let MapLookup::InBlock(block) = self.map.get(PageId(number * BLOCK_PAGES)) {
             return Err(block);
         }
         let images = self.map.images(number).map(|(page, _)| page).filter(|page| *page >= from);
@@ -357,7 +357,7 @@ impl PageIndex {
         self.pending.check_invariants();
         for (page, chain) in self.pending.iter() {
             assert!(chain.windows(2).all(|two| two[0].lsn < two[1].lsn), "{page:?} is out of order");
-            if let Looked::Known(Some(base)) = self.map.get(page) {
+            if let MapLookup::Known(Some(base)) = self.map.get(page) {
                 assert!(chain[0].lsn > base.lsn, "{page:?} has records below its base");
             }
         }

@@ -121,7 +121,7 @@ impl BlockBytes {
 
 /// The result of a page map lookup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Looked {
+pub enum MapLookup {
     /// The page's newest image, or `None` if it has no image.
     Known(Option<PageBase>),
     /// The page's entry is in this block, which is not in memory.
@@ -172,15 +172,15 @@ impl PageMap {
 
     /// Looks a page up.
     #[must_use]
-    pub fn get(&self, page: PageId) -> Looked {
+    pub fn get(&self, page: PageId) -> MapLookup {
         let number = block_of(page);
         match (self.cached.get(&number), self.places.get(&number)) {
             (Some(cached), _) => {
                 cached.used.set(true);
-                Looked::Known(cached.bytes.get(page))
+                MapLookup::Known(cached.bytes.get(page))
             }
-            (None, Some(place)) => Looked::InBlock(*place),
-            (None, None) => Looked::Known(None),
+            (None, Some(place)) => MapLookup::InBlock(*place),
+            (None, None) => MapLookup::Known(None),
         }
     }
 
@@ -403,7 +403,7 @@ mod tests {
         let out = map.changed(1).remove(0);
         assert_eq!(map.written(&out, Slot(8)), None);
         assert!(map.give_up_one() && !map.give_up_one());
-        let Looked::InBlock(place) = map.get(PageId(1)) else { panic!("given up") };
+        let MapLookup::InBlock(place) = map.get(PageId(1)) else { panic!("given up") };
         assert_eq!(map.set(PageId(1), base(3, 3)), Err(place));
         assert!(map.load(place, out.bytes.clone()) && !map.load(place, out.bytes));
         assert_eq!(map.set(PageId(1), base(3, 3)), Ok(Some(base(1, 1))));
@@ -420,10 +420,10 @@ mod tests {
             let mut next = 0;
             for (page, lsn, what) in steps {
                 let page = PageId(page);
-                if let Looked::InBlock(block) = map.get(page) {
+                if let MapLookup::InBlock(block) = map.get(page) {
                     map.load(block, BlockBytes::check(device[&block.slot].bytes(), block).expect("whole"));
                 }
-                prop_assert_eq!(map.get(page), Looked::Known(model.get(&page).copied()));
+                prop_assert_eq!(map.get(page), MapLookup::Known(model.get(&page).copied()));
                 match what {
                     0 => for out in map.changed(2) {
                         next += 1;
@@ -440,7 +440,7 @@ mod tests {
             }
             let mut all = BTreeMap::new();
             for number in map.numbers_from(0).collect::<Vec<_>>() {
-                if let Looked::InBlock(block) = map.get(PageId(number * BLOCK_PAGES)) {
+                if let MapLookup::InBlock(block) = map.get(PageId(number * BLOCK_PAGES)) {
                     map.load(block, device[&block.slot].clone());
                 }
                 all.extend(map.images(number));

@@ -25,15 +25,15 @@ pub mod tail;
 mod totals;
 mod written;
 
-pub use chain::{Chain, ChainError, Cut, StoredBatch};
-pub use copying::{Copied, CopyPlan, CopyWanted, Copying};
+pub use chain::{BatchTruncation, Chain, ChainError, StoredBatch};
+pub use copying::{CopyPlan, CopyProgress, CopyRequest, Copying};
 pub use coverage::Coverage;
 pub use entry::{Entry, EntryError, LogAddress};
 pub use image::{ImageError, ImageReader, ImageWriter};
-pub use index::{PageBase, PageIndex, PagePlan, PendingRecord, Slot, up_to};
-pub use map::{BLOCK_PAGES, BlockBytes, BlockOut, Looked, MapBlock, PageMap, WrongBlock};
+pub use index::{PageBase, PageIndex, PagePlan, PendingRecord, Slot, records_up_to};
+pub use map::{BLOCK_PAGES, BlockBytes, BlockOut, MapBlock, MapLookup, PageMap, WrongBlock};
 pub use segment::{Admission, Segment, SegmentParts};
-pub use store::{Action, Answer, LogPlan, PageWanted, PagesWanted, SegmentSlot, Store, Ticket, Wanted};
+pub use store::{Action, Answer, LogPlan, LogReadLimit, PageWanted, PagesWanted, SegmentSlot, Store, Ticket};
 pub use written::WrittenLog;
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use sextant_redo::{
     VolumeEpoch,
 };
 
-use super::{Chain, Copied, Copying, Coverage, Cut, LogAddress, StoredBatch, WrittenLog};
+use super::{BatchTruncation, Chain, CopyProgress, Copying, Coverage, LogAddress, StoredBatch, WrittenLog};
 
 /// The maximum number of ranges in a truncation list, which must fit in one write group of the log.
 const RANGES_MAX: usize = 64 * 1024;
@@ -453,7 +453,7 @@ impl Segment {
     }
 
     /// Applies the durable progress of a page copy.
-    pub fn apply_copied(&mut self, copied: &Copied) {
+    pub fn apply_copied(&mut self, copied: &CopyProgress) {
         self.learn(copied.vdl, copied.pgmrpl);
         match copied.next {
             Some(next) => self.copying = Some(Copying { point: copied.point, next }),
@@ -510,7 +510,10 @@ impl Segment {
 
     /// Applies a durable truncation list and returns the batches that it truncated. A list that contradicts the segment's state
     /// fails without truncating anything.
-    pub fn apply_truncations(&mut self, ranges: &[TruncationRange]) -> Result<Vec<Cut>, SegmentError> {
+    pub fn apply_truncations(
+        &mut self,
+        ranges: &[TruncationRange],
+    ) -> Result<Vec<BatchTruncation>, SegmentError> {
         let bad = |what: String| SegmentError::BadRequest { what };
         let list = Truncations::from_list(ranges).map_err(|e| bad(e.to_string()))?;
         if self.waiting.as_ref() == Some(&list) {

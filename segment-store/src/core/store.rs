@@ -10,7 +10,7 @@ use sextant_redo::{Batch, Lsn, PageId, RecordAt, SegmentId, SegmentKind, Stateme
 
 use super::totals::Totals;
 use super::{
-    Admission, CopyPlan, CopyWanted, Entry, LogAddress, MapBlock, PageIndex, PagePlan, PendingRecord,
+    Admission, CopyPlan, CopyRequest, Entry, LogAddress, MapBlock, PageIndex, PagePlan, PendingRecord,
     Segment, SegmentParts, StoredBatch,
 };
 
@@ -43,7 +43,7 @@ pub enum Answer {
 
 /// What a log read returns, and its size limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Wanted {
+pub enum LogReadLimit {
     /// At most this many record links.
     Links(u32),
     /// Whole batches, until this many bytes are reached.
@@ -60,7 +60,7 @@ pub struct LogPlan {
     /// Segment complete LSN.
     pub scl: Lsn,
     /// Whether to return links or batches, and how many.
-    pub wanted: Wanted,
+    pub wanted: LogReadLimit,
     /// The batches to read, in chain order. They may cover only a prefix of the range, but enough to make progress.
     pub batches: Vec<StoredBatch>,
 }
@@ -82,7 +82,7 @@ pub enum Action {
     /// More records can now be materialized into pages.
     Ready,
     /// Plan page images with [`Store::plan_copy`], build them and reply with them.
-    CopyPages(Ticket, CopyWanted),
+    CopyPages(Ticket, CopyRequest),
 }
 
 /// The parameters of a single page read.
@@ -169,7 +169,7 @@ impl Store {
     }
 
     /// Plans the reply to a `CopyPages` request from the current state. The inner error is the page map block to load first.
-    pub fn plan_copy(&self, wanted: CopyWanted) -> Result<Result<CopyPlan, MapBlock>, SegmentError> {
+    pub fn plan_copy(&self, wanted: CopyRequest) -> Result<Result<CopyPlan, MapBlock>, SegmentError> {
         let unknown = SegmentError::UnknownSegment { segment: wanted.segment };
         let slot = self.segments.get(&wanted.segment).ok_or(unknown)?;
         let point = slot.segment.admit_copy(wanted.epochs, wanted.at)?;
@@ -260,11 +260,11 @@ impl Store {
                 Ok(())
             }
             Request::ReadChain { segment, epochs, after, max_records } => {
-                let wanted = Wanted::Links(max_records.clamp(1, LINKS_MAX));
+                let wanted = LogReadLimit::Links(max_records.clamp(1, LINKS_MAX));
                 self.plan_log(ticket, segment, epochs, (after, Lsn::MAX), wanted, out)
             }
             Request::ReadLog { segment, epochs, after, up_to, max_bytes } => {
-                let wanted = Wanted::Batches(max_bytes.clamp(1, LOG_BYTES_MAX));
+                let wanted = LogReadLimit::Batches(max_bytes.clamp(1, LOG_BYTES_MAX));
                 self.plan_log(ticket, segment, epochs, (after, up_to), wanted, out)
             }
             Request::Truncate { segment, epochs, ranges } => {
@@ -275,7 +275,7 @@ impl Store {
             }
             Request::CopyPages { segment, epochs, at, from, max_bytes } => {
                 self.slot(segment)?.segment.admit_copy(epochs, at)?;
-                let wanted = CopyWanted { segment, epochs, at, from, max_bytes };
+                let wanted = CopyRequest { segment, epochs, at, from, max_bytes };
                 out.push(Action::CopyPages(ticket, wanted));
                 Ok(())
             }
@@ -356,7 +356,7 @@ impl Store {
         id: SegmentId,
         epochs: Epochs,
         (after, up_to): (Lsn, Lsn),
-        wanted: Wanted,
+        wanted: LogReadLimit,
         out: &mut Vec<Action>,
     ) -> Result<(), SegmentError> {
         let segment = &self.slot(id)?.segment;
@@ -369,8 +369,8 @@ impl Store {
             batches.push(*batch);
             bytes = bytes.saturating_add(batch.len);
             let enough = match wanted {
-                Wanted::Links(_) => bytes >= LOG_BYTES_MAX,
-                Wanted::Batches(max) => bytes >= max,
+                LogReadLimit::Links(_) => bytes >= LOG_BYTES_MAX,
+                LogReadLimit::Batches(max) => bytes >= max,
             };
             if enough || batches.len() == PLAN_BATCHES_MAX {
                 break;

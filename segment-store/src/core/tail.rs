@@ -12,11 +12,11 @@ use std::collections::BTreeMap;
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{Lsn, MembershipEpoch, NodeId};
 
-use super::gossip::Standing;
+use super::gossip::LocalState;
 
 /// The log that a peer is known to have.
 #[derive(Debug, Clone, Copy, Default)]
-struct Has {
+struct PeerProgress {
     /// The peer has every record at or below this LSN.
     safe: Lsn,
     /// The peer's hot log starts after this LSN.
@@ -28,12 +28,12 @@ struct Has {
 pub struct PeerReports {
     membership: MembershipEpoch,
     vdl: Lsn,
-    peers: BTreeMap<NodeId, Has>,
+    peers: BTreeMap<NodeId, PeerProgress>,
 }
 
 impl PeerReports {
     /// Takes a peer's state into account.
-    pub fn record(&mut self, mine: &Standing, peer: NodeId, theirs: &SegmentState) {
+    pub fn record(&mut self, mine: &LocalState, peer: NodeId, theirs: &SegmentState) {
         let ours = &mine.state;
         let alike = theirs.epochs == ours.epochs && theirs.truncations == ours.truncations;
         if !alike || !mine.cleared {
@@ -97,9 +97,9 @@ mod tests {
         }
     }
 
-    fn mine(state: SegmentState) -> Standing {
+    fn mine(state: SegmentState) -> LocalState {
         let reach = state.scl;
-        Standing { kind: SegmentKind::Tail, state, cleared: true, copying: None, reach, holes: 0 }
+        LocalState { kind: SegmentKind::Tail, state, cleared: true, copying: None, reach, holes: 0 }
     }
 
     fn heard(told: &[(u64, SegmentState)]) -> PeerReports {
@@ -137,7 +137,7 @@ mod tests {
             let all = [(1, theirs), (3, state(90, 90, 0)), (5, state(90, 90, 0))];
             assert_eq!(heard(&all).safe(M, &FULL), Lsn::ZERO);
         }
-        let uncleared = Standing { cleared: false, ..mine(state(90, 90, 0)) };
+        let uncleared = LocalState { cleared: false, ..mine(state(90, 90, 0)) };
         let mut heard = PeerReports::default();
         FULL.into_iter().for_each(|node| heard.record(&uncleared, node, &state(90, 90, 0)));
         assert_eq!(heard.safe(M, &FULL), Lsn::ZERO);

@@ -6,7 +6,7 @@ use sextant_redo::wire::{Epochs, Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{Batch, Lsn, MembershipEpoch, PageId, SegmentKind, TruncationRange, VolumeEpoch};
 
 use super::*;
-use crate::testing::{NOBODY, SEGMENT, Writer, append, create, epochs};
+use crate::testing::{DUMMY_TICKET, SEGMENT, Writer, append, create, epochs};
 
 /// A store whose log writes are durable immediately.
 #[derive(Default)]
@@ -18,7 +18,7 @@ struct Bench {
 impl Bench {
     fn send(&mut self, request: Request) -> Reply {
         let mut actions = Vec::new();
-        self.store.on_request(NOBODY, request, &mut actions);
+        self.store.on_request(DUMMY_TICKET, request, &mut actions);
         let mut reply = None;
         for action in actions {
             match action {
@@ -132,7 +132,7 @@ fn an_older_membership_is_refused_before_the_newer_one_is_durable() {
         )
         .expect("applies");
     let (first, second) = (writer.batch(&[(1, 1)]), writer.batch(&[(1, 2)]));
-    store.on_request(NOBODY, at_membership(append(3, first), 2), &mut actions);
+    store.on_request(DUMMY_TICKET, at_membership(append(3, first), 2), &mut actions);
     let [
         Action::Write(Some(Entry::Epochs(_, recorded)), None),
         Action::Write(Some(Entry::Batch(_)), Some(_)),
@@ -142,7 +142,7 @@ fn an_older_membership_is_refused_before_the_newer_one_is_durable() {
     };
     assert_eq!(recorded.membership.0, 2);
     actions.clear();
-    store.on_request(NOBODY, append(3, second), &mut actions);
+    store.on_request(DUMMY_TICKET, append(3, second), &mut actions);
     assert!(matches!(actions[..], [Action::Reply(_, Reply::Error(SegmentError::StaleMembership { .. }))]));
 }
 
@@ -157,14 +157,14 @@ fn the_door_closes_before_the_epoch_is_durable() {
             &mut |_, _, _| {},
         )
         .expect("applies");
-    store.on_request(NOBODY, open(4), &mut actions);
+    store.on_request(DUMMY_TICKET, open(4), &mut actions);
     assert!(matches!(actions[..], [Action::Write(Some(Entry::Epochs(..)), Some(_))]));
     actions.clear();
-    store.on_request(NOBODY, append(3, Writer::new(3).batch(&[(1, 1)])), &mut actions);
+    store.on_request(DUMMY_TICKET, append(3, Writer::new(3).batch(&[(1, 1)])), &mut actions);
     assert!(matches!(actions[..], [Action::Reply(_, Reply::Error(SegmentError::Fenced { .. }))]));
     // A repeat of the request before it is durable is logged again, because nothing that a crash would lose may be acknowledged.
     actions.clear();
-    store.on_request(NOBODY, open(4), &mut actions);
+    store.on_request(DUMMY_TICKET, open(4), &mut actions);
     assert!(matches!(actions[..], [Action::Write(Some(_), Some(_))]));
 }
 
@@ -348,7 +348,7 @@ fn while_pages_are_copied_none_is_served_and_then_the_chain_is_whole_to_the_poin
     let above = writer.batch(&[(1, 4)]);
     bench.send(append(3, above));
     let copied = |bench: &mut Bench, next| {
-        let copied = Copied { point, vdl: point, pgmrpl: point, next };
+        let copied = CopyProgress { point, vdl: point, pgmrpl: point, next };
         let entry = Entry::Copied(SEGMENT, copied);
         bench.store.on_durable(&entry, LogAddress::new(2, 0), &mut |_, _, _| {}).expect("applies");
         bench.store.check_invariants();
@@ -357,7 +357,7 @@ fn while_pages_are_copied_none_is_served_and_then_the_chain_is_whole_to_the_poin
         let (segment, epochs, page) = (SEGMENT, epochs(3), PageId(1));
         let mut actions = Vec::new();
         let ask = Request::ReadPage { segment, epochs, page, read_point, required_scl: Lsn(1) };
-        bench.store.on_request(NOBODY, ask, &mut actions);
+        bench.store.on_request(DUMMY_TICKET, ask, &mut actions);
         actions.remove(0)
     };
     copied(&mut bench, Some(PageId(2)));
@@ -430,7 +430,7 @@ proptest! {
         let _ = Entry::decode(&bytes::Bytes::from(bytes), 0);
         let range = TruncationRange { epoch: VolumeEpoch(4), from: Lsn(1), to: Lsn(2) };
         let batch = Batch::decode(&Writer::new(1).batch(&[(1, 1)])).expect("valid");
-        let copied = |next| Copied { point: Lsn(3), vdl: Lsn(4), pgmrpl: Lsn(5), next };
+        let copied = |next| CopyProgress { point: Lsn(3), vdl: Lsn(4), pgmrpl: Lsn(5), next };
         for entry in [
             Entry::Batch(batch),
             Entry::Created(SEGMENT, epochs(1), SegmentKind::Full),

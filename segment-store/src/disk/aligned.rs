@@ -32,16 +32,16 @@ const KEPT_BYTES: usize = 16 << 20;
 const EXACT_BYTES: usize = 16 * ALIGN;
 
 thread_local! {
-    static KEPT: RefCell<Kept> = const { RefCell::new(Kept { buffers: VecDeque::new(), bytes: 0 }) };
+    static KEPT: RefCell<AlignedBufPool> = const { RefCell::new(AlignedBufPool { buffers: VecDeque::new(), bytes: 0 }) };
 }
 
 /// A pool of unused buffers with their capacities, the most recently used last.
-struct Kept {
+struct AlignedBufPool {
     buffers: VecDeque<(NonNull<u8>, usize)>,
     bytes: usize,
 }
 
-impl Kept {
+impl AlignedBufPool {
     /// Takes a pooled buffer of `len` bytes (whole blocks), or slightly more.
     fn take(&mut self, len: usize) -> Option<(NonNull<u8>, usize)> {
         let fits = len..=if len > EXACT_BYTES { len + len / 4 } else { len };
@@ -66,7 +66,7 @@ impl Kept {
     }
 }
 
-impl Drop for Kept {
+impl Drop for AlignedBufPool {
     fn drop(&mut self) {
         for (memory, capacity) in self.buffers.drain(..) {
             // SAFETY: as in `put`.
@@ -248,7 +248,7 @@ mod tests {
         drop((smaller, small));
         let many: Vec<_> = (1..40).map(|mib| AlignedBuf::zeroed(mib << 20)).collect();
         drop(many);
-        let kept = |kept: &RefCell<Kept>| {
+        let kept = |kept: &RefCell<AlignedBufPool>| {
             let kept = kept.borrow();
             assert_eq!(kept.bytes, kept.buffers.iter().map(|(_, capacity)| capacity).sum::<usize>());
             kept.bytes

@@ -32,7 +32,7 @@ pub(super) type Finished = (io::Result<usize>, Option<AlignedBuf>);
 
 /// When an operation is submitted to the kernel.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum When {
+pub(super) enum SubmitTiming {
     /// Immediately, because a commit waits for it.
     Now,
     /// Together with the other operations of this event loop iteration, so that the device is notified once for many.
@@ -40,7 +40,7 @@ pub(super) enum When {
 }
 
 /// The file and memory that an operation works on.
-pub(super) struct Subject {
+pub(super) struct IoTarget {
     /// The file descriptor, or the registered file's index if [`Subject::flags`] has `FIXED_FILE`.
     pub(super) fd: types::Fd,
     flags: squeue::Flags,
@@ -119,8 +119,8 @@ impl Ring {
         &self,
         (id, file): (FileId, Arc<std::fs::File>),
         (mut buffer, from): (Option<AlignedBuf>, usize),
-        when: When,
-        entries: impl FnOnce(&Subject) -> Entries,
+        when: SubmitTiming,
+        entries: impl FnOnce(&IoTarget) -> Entries,
     ) -> io::Result<oneshot::Receiver<Finished>> {
         self.make_room()?;
         let subject = self.subject(id, file.as_raw_fd(), (buffer.as_mut(), from));
@@ -143,17 +143,17 @@ impl Ring {
             self.queue(second.user_data((slot as u64) << 32).flags(subject.flags));
         }
         match when {
-            When::Now => {
+            SubmitTiming::Now => {
                 if !self.enter()? {
                     self.queued.notify_one();
                 }
             }
-            When::EndOfTurn => self.queued.notify_one(),
+            SubmitTiming::EndOfTurn => self.queued.notify_one(),
         }
         Ok(waiting)
     }
 
-    fn subject(&self, id: FileId, fd: RawFd, (buffer, from): (Option<&mut AlignedBuf>, usize)) -> Subject {
+    fn subject(&self, id: FileId, fd: RawFd, (buffer, from): (Option<&mut AlignedBuf>, usize)) -> IoTarget {
         let ring = self.ring.borrow();
         let place = self.registered.file(&ring.submitter(), id, fd);
         let (fd, flags) = match place {
@@ -162,12 +162,12 @@ impl Ring {
         };
         let fd = types::Fd(fd);
         let Some(buffer) = buffer else {
-            return Subject { fd, flags, memory: std::ptr::null_mut(), len: 0, slab: None };
+            return IoTarget { fd, flags, memory: std::ptr::null_mut(), len: 0, slab: None };
         };
         let slab = self.registered.slab(&ring.submitter(), buffer);
         let rest = &mut buffer[from..];
         let len = rest.len().min(OPERATION_BYTES_MAX) as u32;
-        Subject { fd, flags, memory: rest.as_mut_ptr(), len, slab }
+        IoTarget { fd, flags, memory: rest.as_mut_ptr(), len, slab }
     }
 
     /// Makes room for two entries in the submission queue. Fails if the kernel accepts none for seconds.

@@ -71,7 +71,7 @@ impl Slabs {
     pub fn buffer(&mut self, len: usize) -> AlignedBuf {
         let len = align_up(len.max(1));
         let last_has_room = !self.slabs.is_empty() && self.cut + len <= SLAB_BYTES;
-        if len > SLAB_BYTES || !last_has_room && !self.go_on() {
+        if len > SLAB_BYTES || !last_has_room && !self.switch_slab() {
             return AlignedBuf::for_overwrite(len);
         }
         let at = self.cut;
@@ -81,7 +81,7 @@ impl Slabs {
     }
 
     /// Switches to an unused slab, mapping a new one if necessary. Returns false if that fails.
-    fn go_on(&mut self) -> bool {
+    fn switch_slab(&mut self) -> bool {
         let mut spare = 0;
         self.slabs.retain_mut(|slab| {
             let free = Arc::get_mut(slab).is_some();

@@ -15,7 +15,7 @@ use io_uring::{opcode, squeue, types};
 use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
 
-use super::ring::{Entries, RETRY, Ring, Subject, When};
+use super::ring::{Entries, IoTarget, RETRY, Ring, SubmitTiming};
 use super::stream::Stream;
 use super::threads::ThreadDisk;
 use super::{AlignedBuf, Disk, FileId, Flush, LocalFuture, Pace, Transfer, align_down};
@@ -61,8 +61,8 @@ impl UringDisk {
         file: FileId,
         offset: u64,
         mut buffer: AlignedBuf,
-        when: When,
-        entries: impl Fn(&Subject, u64) -> Entries + 'a,
+        when: SubmitTiming,
+        entries: impl Fn(&IoTarget, u64) -> Entries + 'a,
     ) -> LocalFuture<'a, Transfer> {
         Box::pin(async move {
             let (len, mut done) = (buffer.len(), 0);
@@ -71,7 +71,7 @@ impl UringDisk {
                     Ok(opened) => opened,
                     Err(error) => return (Err(error), buffer),
                 };
-                let entries = |subject: &Subject| entries(subject, offset + done as u64);
+                let entries = |subject: &IoTarget| entries(subject, offset + done as u64);
                 let moving = match self.ring.submit((file, opened), (Some(buffer), done), when, entries) {
                     Ok(moving) => moving,
                     Err(error) => return (Err(error), AlignedBuf::zeroed(1)),
@@ -133,7 +133,7 @@ impl Drop for UringDisk {
     }
 }
 
-fn write(to: &Subject, offset: u64, flags: i32) -> squeue::Entry {
+fn write(to: &IoTarget, offset: u64, flags: i32) -> squeue::Entry {
     match to.slab {
         Some(slab) => {
             let write = opcode::WriteFixed::new(to.fd, to.memory, to.len, slab);
@@ -222,7 +222,7 @@ impl Disk for UringDisk {
         bytes: AlignedBuf,
         flush: Flush,
     ) -> LocalFuture<'_, Transfer> {
-        self.transfer(file, offset, bytes, When::Now, move |to, offset| match flush {
+        self.transfer(file, offset, bytes, SubmitTiming::Now, move |to, offset| match flush {
             Flush::DsyncWrite => (write(to, offset, libc::RWF_DSYNC), None),
             Flush::LinkedFdatasync => {
                 let sync = opcode::Fsync::new(to.fd).flags(types::FsyncFlags::DATASYNC).build();
@@ -232,11 +232,13 @@ impl Disk for UringDisk {
     }
 
     fn write(&self, file: FileId, offset: u64, bytes: AlignedBuf) -> LocalFuture<'_, Transfer> {
-        self.transfer(file, offset, bytes, When::EndOfTurn, move |to, offset| (write(to, offset, 0), None))
+        self.transfer(file, offset, bytes, SubmitTiming::EndOfTurn, move |to, offset| {
+            (write(to, offset, 0), None)
+        })
     }
 
     fn read(&self, file: FileId, offset: u64, into: AlignedBuf) -> LocalFuture<'_, Transfer> {
-        self.transfer(file, offset, into, When::EndOfTurn, move |from, offset| {
+        self.transfer(file, offset, into, SubmitTiming::EndOfTurn, move |from, offset| {
             (opcode::Read::new(from.fd, from.memory, from.len).offset(offset).build(), None)
         })
     }
@@ -265,8 +267,8 @@ impl Disk for UringDisk {
         Box::pin(async move {
             let opened = self.files.files().get(file)?;
             let sync =
-                |of: &Subject| (opcode::Fsync::new(of.fd).flags(types::FsyncFlags::DATASYNC).build(), None);
-            let syncing = self.ring.submit((file, opened), (None, 0), When::Now, sync)?;
+                |of: &IoTarget| (opcode::Fsync::new(of.fd).flags(types::FsyncFlags::DATASYNC).build(), None);
+            let syncing = self.ring.submit((file, opened), (None, 0), SubmitTiming::Now, sync)?;
             syncing.await.map_err(|_| ring_is_gone())?.0.map(drop)
         })
     }

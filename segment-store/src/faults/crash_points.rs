@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use super::every_point;
 use super::load::Load;
-use crate::disk::memory::trace::{Fate, Operation, Platter};
+use crate::disk::memory::trace::{CrashModel, DiskState, Operation};
 use crate::disk::memory::{Image, MemoryDisk};
 use crate::testing::{block_on, encrypted};
 
@@ -15,7 +15,7 @@ const POINTS: usize = 60;
 
 /// A crash mode: how much unflushed data survives.
 #[derive(Debug, Clone, Copy)]
-struct Way {
+struct CrashMode {
     sector: usize,
     /// How many of every 8 unflushed writes survive completely.
     kept: u64,
@@ -24,20 +24,20 @@ struct Way {
 }
 
 /// The machine crash modes. A process kill, after which the kernel completes submitted writes, is tested in addition.
-const WAYS: [Way; 5] = [
+const WAYS: [CrashMode; 5] = [
     // Power loss before any unflushed data was written back.
-    Way { sector: 512, kept: 0, sectors: 0 },
+    CrashMode { sector: 512, kept: 0, sectors: 0 },
     // Everything was written back except the write in progress.
-    Way { sector: 512, kept: 8, sectors: 0 },
-    Way { sector: 512, kept: 4, sectors: 4 },
-    Way { sector: 4096, kept: 4, sectors: 4 },
-    Way { sector: 512, kept: 2, sectors: 6 },
+    CrashMode { sector: 512, kept: 8, sectors: 0 },
+    CrashMode { sector: 512, kept: 4, sectors: 4 },
+    CrashMode { sector: 4096, kept: 4, sectors: 4 },
+    CrashMode { sector: 512, kept: 2, sectors: 6 },
 ];
 
 /// A crash mode and the state of its random number generator.
-struct Drawn(Way, u64);
+struct RandomCrash(CrashMode, u64);
 
-impl Drawn {
+impl RandomCrash {
     /// Returns true with probability `of`/8.
     fn draw(&mut self, of: u64) -> bool {
         self.1 ^= self.1 << 13;
@@ -47,7 +47,7 @@ impl Drawn {
     }
 }
 
-impl Fate for Drawn {
+impl CrashModel for RandomCrash {
     fn keeps(&mut self) -> bool {
         self.draw(self.0.kept)
     }
@@ -102,9 +102,9 @@ fn a_crash_at_any_point_loses_nothing_that_was_acknowledged() {
         let disk = Rc::new(MemoryDisk::default());
         let mut load = Load::new(&disk);
         load.run().await.expect("nothing fails");
-        let trace = disk.take_seen();
+        let trace = disk.take_trace();
         let points = points(&trace);
-        let mut platter = Platter::new(Image::new());
+        let mut platter = DiskState::new(Image::new());
         let mut crashes = 0;
         for at in 0..=trace.len() {
             let under_way = trace.get(at);
@@ -114,7 +114,7 @@ fn a_crash_at_any_point_loses_nothing_that_was_acknowledged() {
                 load.recovers(killed, load.at(at), &format!("{what}, killed")).await;
                 for (n, way) in WAYS.into_iter().enumerate() {
                     let seed = (at as u64 * 64 + n as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
-                    let left = Platter::new(platter.crash(under_way, &mut Drawn(way, seed)));
+                    let left = DiskState::new(platter.crash(under_way, &mut RandomCrash(way, seed)));
                     load.recovers(left, load.at(at), &format!("{what}, {way:?}")).await;
                 }
                 crashes += 1 + WAYS.len();

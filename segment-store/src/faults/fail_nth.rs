@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use super::load::{Load, open};
 use crate::NodeError;
-use crate::disk::memory::trace::{Gone, Platter};
+use crate::disk::memory::trace::{DiskState, LoseUnflushed};
 use crate::disk::memory::{Image, MemoryDisk};
 use crate::recovery::RecoveryError;
 use crate::testing::{Clock, block_on, encrypted};
@@ -19,11 +19,11 @@ fn names_the_file(error: &NodeError) -> bool {
 }
 
 /// Returns two states of the disk: with all writes, and with only the flushed ones.
-fn survivors(disk: &MemoryDisk, start: &Image) -> [Platter; 2] {
-    let mut platter = Platter::new(start.clone());
-    disk.take_seen().iter().for_each(|operation| platter.done(operation));
+fn survivors(disk: &MemoryDisk, start: &Image) -> [DiskState; 2] {
+    let mut platter = DiskState::new(start.clone());
+    disk.take_trace().iter().for_each(|operation| platter.done(operation));
     assert!(platter.image() == disk.image(), "the trace is what happened");
-    let flushed = Platter::new(platter.crash(None, &mut Gone));
+    let flushed = DiskState::new(platter.crash(None, &mut LoseUnflushed));
     [platter, flushed]
 }
 
@@ -46,7 +46,7 @@ fn a_run_survives_the_failure_of_any_operation() {
     block_on(async {
         let (disk, _, ended) = run_failing(u64::MAX).await;
         ended.expect("nothing failed");
-        let asked = disk.asked();
+        let asked = disk.operation_names();
         let mut refused = 0;
         for (n, kind) in (1..).zip(asked.iter().copied()) {
             let what = format!("operation {n}, {kind}");
@@ -87,7 +87,7 @@ fn a_start_survives_the_failure_of_any_operation() {
                 opened.expect("nothing failed");
                 println!("a start is {} operations", n - 1);
                 assert!(n > 8, "a start is more than {n} operations");
-                return load.recovers(Platter::new(image), moment, "a clean start").await;
+                return load.recovers(DiskState::new(image), moment, "a clean start").await;
             }
             let error = opened.map(|_| ()).expect_err("an operation failed");
             assert!(names_the_file(&error), "operation {n}: {error}");

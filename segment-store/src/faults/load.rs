@@ -173,7 +173,7 @@ impl Load {
         submit(node, vec![request]).await?;
         let scl = node.segments.borrow().segments()[&SEGMENT].segment.scl();
         assert_eq!(scl, then.scl, "the SCL that is acknowledged");
-        self.acknowledged.push(Acknowledged { operations: self.disk.seen(), ..then });
+        self.acknowledged.push(Acknowledged { operations: self.disk.trace_len(), ..then });
         self.sent = None;
         Ok(())
     }

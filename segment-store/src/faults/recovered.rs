@@ -8,7 +8,7 @@ use sextant_redo::{Lsn, PgId, SegmentId, SegmentKind, VolumeEpoch, VolumeId};
 use super::load::{Acknowledged, Load, Moment, ONCE, PAGES, background, open, read};
 use crate::NodeError;
 use crate::disk::memory::MemoryDisk;
-use crate::disk::memory::trace::{Gone, Platter};
+use crate::disk::memory::trace::{DiskState, LoseUnflushed};
 use crate::node::Node;
 use crate::testing::{Clock, SEGMENT, Writer, epochs, submit};
 
@@ -30,15 +30,15 @@ async fn go_on(node: &Rc<Node>, clock: &Clock) -> Result<Writer, NodeError> {
 impl Load {
     /// Asserts that the node recovers exactly the acknowledged state, possibly with the request in flight. The node then does more
     /// work and loses power, and must recover the same state again: recovery has to flush whatever it finds.
-    pub(super) async fn recovers(&self, mut left: Platter, moment: Moment, what: &str) {
+    pub(super) async fn recovers(&self, mut left: DiskState, moment: Moment, what: &str) {
         let failed = |error: NodeError| -> ! { panic!("{what}: {error}") };
         let clock = Clock::default();
         let disk = Rc::new(MemoryDisk::from_image(left.image()));
         let node = open(&disk, &clock).await.unwrap_or_else(|error| failed(error));
         let found = self.check(&node, moment, what).await;
         let other = go_on(&node, &clock).await.unwrap_or_else(|error| failed(error));
-        disk.take_seen().iter().for_each(|operation| left.done(operation));
-        let disk = Rc::new(MemoryDisk::from_image(left.crash(None, &mut Gone)));
+        disk.take_trace().iter().for_each(|operation| left.done(operation));
+        let disk = Rc::new(MemoryDisk::from_image(left.crash(None, &mut LoseUnflushed)));
         let node = open(&disk, &clock).await.unwrap_or_else(|error| failed(error));
         self.check(&node, (found, None), &format!("{what}, gone on until the power failed")).await;
         for number in 1..4 {

@@ -11,7 +11,7 @@ use std::rc::Rc;
 use sextant_redo::wire::{Epochs, SegmentError};
 use sextant_redo::{Lsn, NodeId, PageId, SegmentId};
 
-use super::{Failed, Health, copy, wrong};
+use super::{Health, PeerSyncError, copy, wrong};
 use crate::core::{BLOCK_PAGES, MapBlock, PageBase};
 use crate::metrics::METRICS;
 
@@ -23,7 +23,7 @@ pub(super) async fn rebuild_block(
     health: &Rc<Health>,
     segment: SegmentId,
     lost: MapBlock,
-) -> Result<(), Failed> {
+) -> Result<(), PeerSyncError> {
     let first = PageId(lost.number.saturating_mul(BLOCK_PAGES));
     if health.pages.load_block_of(segment, first).await.is_ok() {
         // The block was readable on the second attempt.
@@ -32,16 +32,20 @@ pub(super) async fn rebuild_block(
     let key = (segment, lost.number);
     if !health.rebuilding.borrow_mut().insert(key) {
         let what = format!("block {} of the page map is being rebuilt", lost.number);
-        return Err(Failed::Own(SegmentError::Damaged { what }));
+        return Err(PeerSyncError::Own(SegmentError::Damaged { what }));
     }
     let rebuilt = rebuild_from_peers(health, segment, lost).await;
     health.rebuilding.borrow_mut().remove(&key);
     rebuilt
 }
 
-async fn rebuild_from_peers(health: &Rc<Health>, segment: SegmentId, lost: MapBlock) -> Result<(), Failed> {
+async fn rebuild_from_peers(
+    health: &Rc<Health>,
+    segment: SegmentId,
+    lost: MapBlock,
+) -> Result<(), PeerSyncError> {
     let mut failed =
-        Failed::Own(SegmentError::Damaged { what: "no peer is available to repair from".into() });
+        PeerSyncError::Own(SegmentError::Damaged { what: "no peer is available to repair from".into() });
     for peer in health.full_in_turn(segment) {
         let mut images = Vec::new();
         let got = fetch_images(health, segment, lost, peer, &mut images).await;
@@ -71,7 +75,7 @@ async fn fetch_images(
     lost: MapBlock,
     peer: NodeId,
     images: &mut Vec<(PageId, PageBase)>,
-) -> Result<(), Failed> {
+) -> Result<(), PeerSyncError> {
     let (epochs, at) = copy_point(health, segment)?;
     let first = lost.number.saturating_mul(BLOCK_PAGES);
     let end = first.saturating_add(BLOCK_PAGES);
@@ -86,10 +90,10 @@ async fn fetch_images(
         for (number, image) in pages.into_iter().filter(|(number, _)| number.0 < end) {
             match health.pages.write_peer_image(&image).await {
                 Ok(Some(slot)) => images.push((number, PageBase { lsn: image.lsn(), slot })),
-                Ok(None) => return Err(Failed::NoSpace),
+                Ok(None) => return Err(PeerSyncError::NoSpace),
                 Err(error) => {
                     health.context.fail(error);
-                    return Err(Failed::Stopping);
+                    return Err(PeerSyncError::Stopping);
                 }
             }
         }
@@ -101,7 +105,7 @@ async fn fetch_images(
 }
 
 /// Returns the epochs and the copy point for requesting images.
-fn copy_point(health: &Health, segment: SegmentId) -> Result<(Epochs, Lsn), Failed> {
+fn copy_point(health: &Health, segment: SegmentId) -> Result<(Epochs, Lsn), PeerSyncError> {
     let store = health.segments.borrow();
     let slot = store.segments().get(&segment).ok_or(SegmentError::UnknownSegment { segment })?;
     Ok((slot.segment.state().epochs, slot.segment.last_collected()))

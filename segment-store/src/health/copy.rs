@@ -5,9 +5,9 @@ use std::rc::Rc;
 use sextant_redo::wire::{Epochs, PagesReply, Reply, Request};
 use sextant_redo::{Lsn, NodeId, PAGE_SIZE, Page, PageId, SegmentId, page};
 
-use super::{Failed, Health, other_answer, wrong};
-use crate::core::gossip::Standing;
-use crate::core::{Copied, Copying, LogAddress};
+use super::{Health, PeerSyncError, other_answer, wrong};
+use crate::core::gossip::LocalState;
+use crate::core::{CopyProgress, Copying, LogAddress};
 use crate::disk::{LocalFuture, join_all};
 use crate::metrics::METRICS;
 
@@ -26,11 +26,11 @@ pub(super) struct Progress {
 }
 
 /// Returns `mine` with the page copy's in-memory progress, which may be ahead of its durable progress.
-pub(super) fn with_progress(health: &Health, segment: SegmentId, mine: Standing) -> Standing {
+pub(super) fn with_progress(health: &Health, segment: SegmentId, mine: LocalState) -> LocalState {
     let copies = health.copies.borrow();
     let ahead =
         mine.copying.zip(copies.get(&segment)).filter(|(known, ahead)| known.point == ahead.copying.point);
-    Standing { copying: ahead.map(|(_, ahead)| ahead.copying).or(mine.copying), ..mine }
+    LocalState { copying: ahead.map(|(_, ahead)| ahead.copying).or(mine.copying), ..mine }
 }
 
 /// Copies one part of the pages and returns the number of bytes received.
@@ -40,7 +40,7 @@ pub(super) async fn copy_part(
     epochs: Epochs,
     peer: NodeId,
     (at, from): (Lsn, PageId),
-) -> Result<usize, Failed> {
+) -> Result<usize, PeerSyncError> {
     let born = health.birth(segment)?;
     let (came, images) = request_images(health, peer, (segment, epochs), (at, from), PART_BYTES).await?;
     if at == Lsn::ZERO {
@@ -66,7 +66,7 @@ pub(super) async fn copy_part(
     if came.next.is_none() || done >= RECORD_BYTES {
         // Checkpoint first: the images that the progress entry covers must survive a crash.
         if !health.materializer.checkpointer.request_and_wait().await {
-            return Err(Failed::NoSpace);
+            return Err(PeerSyncError::NoSpace);
         }
         record_progress(health, (segment, born), &came, came.next).await?;
         health.copies.borrow_mut().remove(&segment);
@@ -85,7 +85,7 @@ pub(super) async fn request_images(
     (segment, epochs): (SegmentId, Epochs),
     (at, from): (Lsn, PageId),
     max_bytes: u32,
-) -> Result<(PagesReply, Vec<(PageId, Page)>), Failed> {
+) -> Result<(PagesReply, Vec<(PageId, Page)>), PeerSyncError> {
     let ask = Request::CopyPages { segment, epochs, at, from, max_bytes };
     let Reply::Pages(came) = health.call(peer, ask).await? else {
         return Err(other_answer(peer));
@@ -99,9 +99,9 @@ async fn record_progress(
     copy: (SegmentId, LogAddress),
     came: &PagesReply,
     next: Option<PageId>,
-) -> Result<(), Failed> {
+) -> Result<(), PeerSyncError> {
     let PagesReply { point, vdl, pgmrpl, .. } = *came;
-    health.record_copied(copy, Copied { point, vdl, pgmrpl, next }).await
+    health.record_copied(copy, CopyProgress { point, vdl, pgmrpl, next }).await
 }
 
 /// Validates a reply and returns its pages. The images must be intact, in page order, and no newer than the sender's PGMRPL.
@@ -139,7 +139,7 @@ pub(super) async fn install_images(
     segment: SegmentId,
     came: &PagesReply,
     images: Vec<(PageId, Page)>,
-) -> Result<(), Failed> {
+) -> Result<(), PeerSyncError> {
     learn_points(health, segment, came);
     for images in images.chunks(INSTALLED_AT_ONCE) {
         let installs = images.iter().map(|(number, image)| -> LocalFuture<'_, _> {
@@ -150,7 +150,7 @@ pub(super) async fn install_images(
                 Ok(put) => put?,
                 Err(error) => {
                     health.context.fail(error);
-                    return Err(Failed::Stopping);
+                    return Err(PeerSyncError::Stopping);
                 }
             }
         }

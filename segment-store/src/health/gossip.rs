@@ -9,8 +9,8 @@ use bytes::Bytes;
 use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{BatchHeader, Lsn, NodeId, SegmentId};
 
-use super::{Failed, Health, wrong};
-use crate::core::gossip::{Gossip, Standing, Step};
+use super::{Health, PeerSyncError, wrong};
+use crate::core::gossip::{Gossip, LocalState, Step};
 use crate::disk::{LocalFuture, join_all};
 use crate::host;
 use crate::metrics::METRICS;
@@ -55,7 +55,7 @@ fn due_segments(health: &Health, after: &mut Option<SegmentId>) -> Vec<SegmentId
     let is_due = |id: &SegmentId| {
         let seed = health.context.identity.node.0 as usize + id.pg.0 as usize;
         let known = gossip.entry(*id).or_insert_with(|| Gossip::new(seed));
-        let mine = Standing::of(&store.segments()[id].segment);
+        let mine = LocalState::of(&store.segments()[id].segment);
         !talking.contains(id)
             && known.is_due(now, &mine)
             && !known.can_wait(now, &mine, store.segments().len())
@@ -104,7 +104,7 @@ async fn sync_step(
     segment: SegmentId,
     peer: NodeId,
     peers: usize,
-) -> Result<Option<Duration>, Failed> {
+) -> Result<Option<Duration>, PeerSyncError> {
     let Some(asked) = health.standing(segment) else { return Ok(None) };
     let epochs = asked.state.epochs;
     let theirs = match peer_state(health, peer, segment, epochs).await? {
@@ -131,7 +131,7 @@ async fn sync_step(
             0
         }
         Step::TakeList(ranges) => {
-            health.loopback.ask(Request::Truncate { segment, epochs, ranges }).await?;
+            health.loopback.send_request(Request::Truncate { segment, epochs, ranges }).await?;
             0
         }
         Step::Fetch { after, up_to } => fetch_log(health, segment, epochs, peer, (after, up_to)).await?,
@@ -158,7 +158,7 @@ pub(super) async fn peer_state(
     peer: NodeId,
     segment: SegmentId,
     epochs: Epochs,
-) -> Result<PeerState, Failed> {
+) -> Result<PeerState, PeerSyncError> {
     match health.call(peer, Request::Gossip { segment, epochs }).await {
         Ok(Reply::State(state)) if state.segment == segment => Ok(PeerState::Comparable(state)),
         Ok(_) => Err(wrong(peer, "a reply that does not match the request")),
@@ -173,8 +173,8 @@ pub(super) async fn peer_state(
     }
 }
 
-async fn record_epochs(health: &Health, segment: SegmentId, epochs: Epochs) -> Result<(), Failed> {
-    health.loopback.ask(Request::Gossip { segment, epochs }).await?;
+async fn record_epochs(health: &Health, segment: SegmentId, epochs: Epochs) -> Result<(), PeerSyncError> {
+    health.loopback.send_request(Request::Gossip { segment, epochs }).await?;
     Ok(())
 }
 
@@ -186,10 +186,10 @@ async fn fetch_log(
     epochs: Epochs,
     peer: NodeId,
     (after, up_to): (Lsn, Lsn),
-) -> Result<usize, Failed> {
+) -> Result<usize, PeerSyncError> {
     let part_above = |after: Lsn| async move {
         // If the record index is full, fetch only one batch. Materialization is waiting for that batch, so it will be admitted.
-        let max_bytes = if health.admission.takes_log(segment) { FETCH_BYTES } else { 1 };
+        let max_bytes = if health.admission.can_admit_append(segment) { FETCH_BYTES } else { 1 };
         let part = health.log_of(peer, (segment, epochs), (after, up_to), max_bytes).await?;
         LogPart::of(part).map_err(|what| wrong(peer, what))
     };
@@ -201,7 +201,7 @@ async fn fetch_log(
     loop {
         let last = part.last;
         bytes += part.bytes;
-        if bytes >= most || last >= up_to || !health.admission.takes_log(segment) {
+        if bytes >= most || last >= up_to || !health.admission.can_admit_append(segment) {
             append_log(health, segment, epochs, part).await?;
             break;
         }
@@ -240,13 +240,13 @@ async fn append_log(
     segment: SegmentId,
     epochs: Epochs,
     part: LogPart,
-) -> Result<(), Failed> {
+) -> Result<(), PeerSyncError> {
     let appends = part.batches.into_iter().map(|batch| -> LocalFuture<'_, _> {
-        Box::pin(health.loopback.ask(Request::Append(Append { segment, epochs, batch })))
+        Box::pin(health.loopback.send_request(Request::Append(Append { segment, epochs, batch })))
     });
     // Stop waiting after a timeout so that other segments can gossip. The delayed appends stay queued.
     let appended = host::timeout(&*health.context.host, ROOM_PATIENCE, join_all(appends.collect())).await;
-    appended.ok_or(Failed::NoRoom)?.into_iter().try_for_each(|appended| appended.map(|_| ()))?;
+    appended.ok_or(PeerSyncError::NoRoom)?.into_iter().try_for_each(|appended| appended.map(|_| ()))?;
     Ok(())
 }
 

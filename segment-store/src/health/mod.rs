@@ -35,9 +35,9 @@ use sextant_redo::{Lsn, NodeId, SegmentId, SegmentKind};
 
 use crate::admission::Admission;
 use crate::context::Context;
-use crate::core::gossip::{Gossip, Standing};
+use crate::core::gossip::{Gossip, LocalState};
 use crate::core::tail::PeerReports;
-use crate::core::{Copied, Entry, LogAddress};
+use crate::core::{CopyProgress, Entry, LogAddress};
 use crate::log::NodeLog;
 use crate::node::{Node, Segments};
 use crate::pages::materializer::Materializer;
@@ -173,14 +173,14 @@ impl Health {
         self.segments.borrow().segments().keys().copied().collect()
     }
 
-    fn standing(&self, segment: SegmentId) -> Option<Standing> {
-        self.segments.borrow().segments().get(&segment).map(|slot| Standing::of(&slot.segment))
+    fn standing(&self, segment: SegmentId) -> Option<LocalState> {
+        self.segments.borrow().segments().get(&segment).map(|slot| LocalState::of(&slot.segment))
     }
 
     /// Returns the creation address that identifies the segment's current incarnation.
-    fn birth(&self, segment: SegmentId) -> Result<LogAddress, Failed> {
+    fn birth(&self, segment: SegmentId) -> Result<LogAddress, PeerSyncError> {
         let birth = self.segments.borrow().birth(segment);
-        birth.ok_or(Failed::Own(SegmentError::UnknownSegment { segment }))
+        birth.ok_or(PeerSyncError::Own(SegmentError::UnknownSegment { segment }))
     }
 
     /// Durably records copy progress, provided that the segment is still the incarnation created at `born`. A segment can be
@@ -188,10 +188,10 @@ impl Health {
     async fn record_copied(
         &self,
         (segment, born): (SegmentId, LogAddress),
-        copied: Copied,
-    ) -> Result<(), Failed> {
+        copied: CopyProgress,
+    ) -> Result<(), PeerSyncError> {
         if self.birth(segment)? != born {
-            return Err(Failed::Own(SegmentError::UnknownSegment { segment }));
+            return Err(PeerSyncError::Own(SegmentError::UnknownSegment { segment }));
         }
         self.loopback.write(Entry::Copied(segment, copied)).await?;
         Ok(())
@@ -208,7 +208,7 @@ impl Health {
         (segment, epochs): (SegmentId, Epochs),
         (after, up_to): (Lsn, Lsn),
         max_bytes: u32,
-    ) -> Result<Bytes, Failed> {
+    ) -> Result<Bytes, PeerSyncError> {
         let ask = Request::ReadLog { segment, epochs, after, up_to, max_bytes };
         match self.call(peer, ask).await? {
             Reply::Log { batches, .. } => Ok(batches),
@@ -220,10 +220,10 @@ impl Health {
     async fn with_a_peer(
         &self,
         peers: Vec<NodeId>,
-        attempt: impl AsyncFn(NodeId) -> Result<(), Failed>,
-    ) -> Result<NodeId, Failed> {
+        attempt: impl AsyncFn(NodeId) -> Result<(), PeerSyncError>,
+    ) -> Result<NodeId, PeerSyncError> {
         let mut failed =
-            Failed::Own(SegmentError::Damaged { what: "no peer is available to repair from".into() });
+            PeerSyncError::Own(SegmentError::Damaged { what: "no peer is available to repair from".into() });
         for peer in peers {
             match attempt(peer).await {
                 Ok(()) => return Ok(peer),
@@ -260,7 +260,7 @@ impl Health {
 
 /// Why fetching data from a peer failed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Failed {
+pub(crate) enum PeerSyncError {
     /// The request to the peer failed.
     #[error(transparent)]
     Peer(#[from] PeerError),
@@ -277,10 +277,10 @@ pub(crate) enum Failed {
     Stopping,
 }
 
-fn other_answer(node: NodeId) -> Failed {
+fn other_answer(node: NodeId) -> PeerSyncError {
     wrong(node, "a reply that does not match the request")
 }
 
-fn wrong(node: NodeId, what: impl Into<String>) -> Failed {
-    Failed::Peer(PeerError::Wrong { node, what: what.into() })
+fn wrong(node: NodeId, what: impl Into<String>) -> PeerSyncError {
+    PeerSyncError::Peer(PeerError::Wrong { node, what: what.into() })
 }

@@ -11,7 +11,7 @@ use sextant_redo::{Batch, Lsn, NodeId, PAGE_SIZE, PageId, SegmentId};
 use tokio::sync::oneshot;
 
 use super::gossip::{PeerState, peer_state, take_batch};
-use super::{Failed, Health, blocks, copy, wrong};
+use super::{Health, PeerSyncError, blocks, copy, wrong};
 use crate::core::{Entry, LogAddress, PagePlan, StoredBatch};
 use crate::metrics::METRICS;
 
@@ -102,7 +102,7 @@ async fn repair_and_report(health: &Rc<Health>, key: RepairKey) -> bool {
     }
 }
 
-async fn repair_page(health: &Rc<Health>, segment: SegmentId, number: PageId) -> Result<(), Failed> {
+async fn repair_page(health: &Rc<Health>, segment: SegmentId, number: PageId) -> Result<(), PeerSyncError> {
     let pin = health.pages.pins.pin();
     for record in plan_page(health, segment, number).await?.records {
         if health.log.read_record(&record).await.is_err()
@@ -123,7 +123,11 @@ async fn repair_page(health: &Rc<Health>, segment: SegmentId, number: PageId) ->
 }
 
 /// Plans the newest version of the page, loading or rebuilding its map block if necessary. The caller must hold a pin.
-async fn plan_page(health: &Rc<Health>, segment: SegmentId, number: PageId) -> Result<PagePlan, Failed> {
+async fn plan_page(
+    health: &Rc<Health>,
+    segment: SegmentId,
+    number: PageId,
+) -> Result<PagePlan, PeerSyncError> {
     let planned = || {
         let store = health.segments.borrow();
         let plan = store.segments().get(&segment).map(|slot| slot.pages.plan(number, Lsn::MAX));
@@ -147,7 +151,7 @@ async fn replace_image(
     segment: SegmentId,
     number: PageId,
     at: Lsn,
-) -> Result<(), Failed> {
+) -> Result<(), PeerSyncError> {
     let peers = health.full_in_turn(segment);
     let peer =
         health.with_a_peer(peers, async |peer| fetch_image(health, segment, number, at, peer).await).await?;
@@ -162,8 +166,8 @@ async fn fetch_image(
     number: PageId,
     at: Lsn,
     peer: NodeId,
-) -> Result<(), Failed> {
-    let Some(mine) = health.standing(segment) else { return Err(Failed::Stopping) };
+) -> Result<(), PeerSyncError> {
+    let Some(mine) = health.standing(segment) else { return Err(PeerSyncError::Stopping) };
     let of = (segment, mine.state.epochs);
     let (came, pages) = copy::request_images(health, peer, of, (at, number), PAGE_SIZE as u32).await?;
     let Some((_, image)) = pages.into_iter().next().filter(|(n, image)| *n == number && image.lsn() >= at)
@@ -178,7 +182,7 @@ pub(super) async fn replace_batch(
     health: &Rc<Health>,
     segment: SegmentId,
     at: LogAddress,
-) -> Result<(), Failed> {
+) -> Result<(), PeerSyncError> {
     let stored = {
         let store = health.segments.borrow();
         let slot = store.segments().get(&segment);
@@ -202,8 +206,8 @@ async fn fetch_batch(
     segment: SegmentId,
     stored: &StoredBatch,
     peer: NodeId,
-) -> Result<(), Failed> {
-    let Some(mine) = health.standing(segment) else { return Err(Failed::Stopping) };
+) -> Result<(), PeerSyncError> {
+    let Some(mine) = health.standing(segment) else { return Err(PeerSyncError::Stopping) };
     let epochs = mine.state.epochs;
     let alike = match peer_state(health, peer, segment, epochs).await? {
         PeerState::Comparable(theirs) => {
@@ -236,7 +240,7 @@ pub(super) async fn replace_pages(
     health: &Rc<Health>,
     segment: SegmentId,
     at: LogAddress,
-) -> Result<(), Failed> {
+) -> Result<(), PeerSyncError> {
     let waiting = {
         let store = health.segments.borrow();
         store.segments().get(&segment).map_or_else(Vec::new, |slot| slot.pages.waiting_for(at))

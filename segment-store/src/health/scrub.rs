@@ -271,7 +271,7 @@ async fn rewrite_batches(health: &Rc<Health>, number: u32, range: Range) -> bool
         let written = match whole {
             Some(batch) => {
                 let entry = crate::core::Entry::Batch(batch);
-                health.loopback.write(entry).await.map(|_| ()).map_err(super::Failed::from)
+                health.loopback.write(entry).await.map(|_| ()).map_err(super::PeerSyncError::from)
             }
             None => match repair::replace_batch(health, segment, at).await {
                 Ok(()) => Ok(()),

@@ -3,14 +3,14 @@
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{NodeId, SegmentId};
 
-use super::{Failed, Health};
-use crate::core::Copied;
-use crate::core::gossip::Standing;
+use super::{Health, PeerSyncError};
+use crate::core::CopyProgress;
+use crate::core::gossip::LocalState;
 use crate::metrics::METRICS;
 use crate::peers::Membership;
 
 /// Returns the membership from the metadata service, if its epoch matches the segment's.
-fn agreed_members(health: &Health, segment: SegmentId, mine: &Standing) -> Option<Membership> {
+fn agreed_members(health: &Health, segment: SegmentId, mine: &LocalState) -> Option<Membership> {
     let told = health.peers.members(segment)?;
     (told.epoch == mine.state.epochs.membership).then_some(told)
 }
@@ -20,7 +20,7 @@ fn agreed_members(health: &Health, segment: SegmentId, mine: &Standing) -> Optio
 pub(super) fn trim_log(
     health: &Health,
     segment: SegmentId,
-    mine: &Standing,
+    mine: &LocalState,
     peer: NodeId,
     theirs: &SegmentState,
 ) {
@@ -39,7 +39,11 @@ pub(super) fn trim_log(
 
 /// Moves a tail segment past log that no peer retains. Returns false if the full segments are not yet known to have the skipped
 /// log.
-pub(super) async fn skip_ahead(health: &Health, segment: SegmentId, mine: &Standing) -> Result<bool, Failed> {
+pub(super) async fn skip_ahead(
+    health: &Health,
+    segment: SegmentId,
+    mine: &LocalState,
+) -> Result<bool, PeerSyncError> {
     let beginning = {
         let (heard, members) = (health.heard.borrow(), agreed_members(health, segment, mine));
         heard.get(&segment).zip(members).and_then(|(heard, members)| {
@@ -50,7 +54,7 @@ pub(super) async fn skip_ahead(health: &Health, segment: SegmentId, mine: &Stand
     let Some((point, vdl)) = beginning else { return Ok(false) };
     tracing::info!(?segment, %point, "no peer retains the missing log; the tail segment skips to an LSN that all full segments have reached");
     // The PGMRPL only limits page reads, and a tail has no pages.
-    let copied = Copied { point, vdl, pgmrpl: sextant_redo::Lsn::ZERO, next: None };
+    let copied = CopyProgress { point, vdl, pgmrpl: sextant_redo::Lsn::ZERO, next: None };
     health.record_copied((segment, health.birth(segment)?), copied).await?;
     METRICS.tails_begun.inc();
     Ok(true)

@@ -12,7 +12,7 @@ use sextant_redo::{Lsn, MembershipEpoch, NodeId, PAGE_SIZE, PageId, SegmentId, S
 use tokio::sync::oneshot;
 
 use super::{HealthOptions, start};
-use crate::core::{Looked, MapBlock, Store, Ticket};
+use crate::core::{MapBlock, MapLookup, Store, Ticket};
 use crate::disk::memory::{Image, MemoryDisk};
 use crate::disk::{Disk, Flush, LocalFuture};
 use crate::host::TokioHost;
@@ -278,7 +278,7 @@ fn an_image_from_a_peer_does_not_replace_a_newer_one() {
         let node = group.node(1);
         let known = |page| node.segments.borrow().segments()[&SEGMENT].pages.map().get(page);
         let newest = || match known(PageId(3)) {
-            Looked::Known(Some(base)) => Some(base),
+            MapLookup::Known(Some(base)) => Some(base),
             _ => None,
         };
         let first = |page| writer.pages[&page].first().expect("a version").clone();
@@ -315,7 +315,7 @@ fn a_page_that_went_bad_is_replaced_by_scrubbing_and_by_reading() {
         let place = |group: &Group| {
             let node = group.node(1);
             let looked = node.segments.borrow().segments()[&SEGMENT].pages.map().get(page);
-            let Looked::Known(Some(base)) = looked else { panic!("no image in memory") };
+            let MapLookup::Known(Some(base)) = looked else { panic!("no image in memory") };
             base
         };
         let before = place(&group);
@@ -500,7 +500,7 @@ fn a_log_file_that_was_read_wrongly_once_is_kept() {
         disks[0].misread_once(&file_name(file));
         heal(&group, 1);
         until("scrubbing has read it", || disks[0].has_misread()).await;
-        let reads = || disks[0].asked().iter().filter(|name| **name == "read").count();
+        let reads = || disks[0].operation_names().iter().filter(|name| **name == "read").count();
         let before = reads();
         until("it was read again and again", || reads() > before + 20).await;
         assert_eq!(first(), file, "a file was given up that is good");

@@ -9,15 +9,15 @@
 
 use std::collections::BTreeMap;
 
-use sextant_history::archive::{Archive, create_own};
+use sextant_history::archive::{Archive, create_uniquely_named};
 use sextant_history::list::{self, List, Newest, RunInfo};
 use sextant_history::name::{Group, ObjectName};
 use sextant_history::run::{ReadError, Run, RunBuilder, RunId, SealTimes};
 use sextant_redo::{Lsn, PageId, PgId, SegmentId};
 
-use super::Keeper;
-use super::desk::{Desk, HistoryError, RunLog};
-use super::duty::Known;
+use super::Archiver;
+use super::desk::{ArchiveWriter, HistoryError, RunLog};
+use super::duty::ListSummary;
 use crate::metrics::METRICS;
 
 /// The number of chunks verified per request: at most 4 MiB.
@@ -44,14 +44,14 @@ pub(super) struct Scrubbed {
 
 /// The result of auditing one group's archive.
 struct Findings {
-    known: Known,
+    known: ListSummary,
     /// Runs that are missing or damaged, each with the reason.
     lost: Vec<(RunInfo, String)>,
     /// Bytes of runs that were read.
     read: u64,
 }
 
-impl Desk {
+impl ArchiveWriter {
     /// Compares a group's archive folder with the list that this node published, and verifies about `budget` bytes of runs.
     /// Returns `None` if this node is not the group's keeper.
     async fn audit(&self, segment: SegmentId, budget: u64) -> Result<Option<Findings>, HistoryError> {
@@ -104,7 +104,7 @@ impl Desk {
             self.archive().await?;
         }
         let known = if is_stored {
-            Some(self.note(segment, ours))
+            Some(self.remember_list(segment, ours))
         } else {
             tracing::warn!(
                 ?segment,
@@ -160,7 +160,8 @@ impl Desk {
         log.add_to(&mut builder, segment, |_| ())?;
         let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0))?;
         let run = finished.info(number + 1, self.random());
-        create_own(&*self.archive().await?, &self.group(segment).object(&run.object), bytes).await?;
+        create_uniquely_named(&*self.archive().await?, &self.group(segment).object(&run.object), bytes)
+            .await?;
         Ok(run)
     }
 
@@ -169,7 +170,7 @@ impl Desk {
         &self,
         segment: SegmentId,
         repairs: Vec<(RunInfo, Vec<RunInfo>)>,
-    ) -> Result<Option<Known>, HistoryError> {
+    ) -> Result<Option<ListSummary>, HistoryError> {
         let Newest { number, document: mut list } = self.own_list(segment).ok_or(HistoryError::Superseded)?;
         repairs.into_iter().for_each(|(lost, rebuilt)| list.replace_lost(&lost, rebuilt));
         self.publish(segment, Newest { number: number + 1, document: list }).await
@@ -204,13 +205,17 @@ async fn scrub(
     Ok(read)
 }
 
-impl Keeper {
+impl Archiver {
     /// Audits and repairs a group's archived objects, and subtracts the bytes read from `budget`. Returns `None` if another node
     /// has become the keeper.
-    pub(super) async fn audit(&self, id: SegmentId, budget: &mut u64) -> Result<Option<Known>, HistoryError> {
+    pub(super) async fn audit(
+        &self,
+        id: SegmentId,
+        budget: &mut u64,
+    ) -> Result<Option<ListSummary>, HistoryError> {
         let allowed = *budget;
         let found =
-            self.clerk.ask(move |desk| Box::pin(async move { desk.audit(id, allowed).await })).await?;
+            self.clerk.run_job(move |desk| Box::pin(async move { desk.audit(id, allowed).await })).await?;
         let Some(Findings { known, lost, read }) = found else { return Ok(None) };
         *budget = budget.saturating_sub(read);
         let mut known = Some(known);
@@ -235,14 +240,14 @@ impl Keeper {
             }
             known = self
                 .clerk
-                .ask(move |desk| Box::pin(async move { desk.replace_lost(id, repairs).await }))
+                .run_job(move |desk| Box::pin(async move { desk.replace_lost(id, repairs).await }))
                 .await?;
         }
         if known.is_none_or(|known| !known.needs_sweep) {
             self.report().set_damaged(id, self.now(), None);
         }
         if id.pg == PgId(0) && known.is_some() {
-            self.clerk.ask(move |desk| Box::pin(async move { desk.describe(id.volume).await })).await?;
+            self.clerk.run_job(move |desk| Box::pin(async move { desk.describe(id.volume).await })).await?;
         }
         Ok(known)
     }
@@ -255,7 +260,7 @@ impl Keeper {
             let to = log.batches.last().map_or(lost.to, |(_, last)| *last);
             rebuilt.push(
                 self.clerk
-                    .ask(move |desk| Box::pin(async move { desk.rebuild(id, (from, to), &log).await }))
+                    .run_job(move |desk| Box::pin(async move { desk.rebuild(id, (from, to), &log).await }))
                     .await?,
             );
             from = to;

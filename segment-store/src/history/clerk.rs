@@ -6,22 +6,24 @@ use std::rc::Rc;
 use sextant_history::archive::LocalFuture;
 use tokio::sync::{mpsc, oneshot};
 
-use super::desk::{Desk, HistoryError};
+use super::desk::{ArchiveWriter, HistoryError};
 
 /// A job for the archive thread.
-type Job = Box<dyn FnOnce(Rc<Desk>) -> LocalFuture<'static, ()> + Send>;
+type Job = Box<dyn FnOnce(Rc<ArchiveWriter>) -> LocalFuture<'static, ()> + Send>;
 /// The archive thread's nice value, which gives it half the CPU share of other threads. With less, it lags behind a workload that
 /// saturates the host.
 const NICE: libc::c_int = 3;
 
 /// The handle of the archive worker thread. The thread exits once this is dropped and its last job is done.
-pub(crate) struct Clerk {
+pub(crate) struct ArchiveWorker {
     jobs: mpsc::UnboundedSender<Job>,
 }
 
-impl Clerk {
+impl ArchiveWorker {
     /// Starts the thread, which builds its state by calling `make`.
-    pub(crate) fn start(make: impl FnOnce() -> Desk + Send + 'static) -> std::io::Result<Clerk> {
+    pub(crate) fn start(
+        make: impl FnOnce() -> ArchiveWriter + Send + 'static,
+    ) -> std::io::Result<ArchiveWorker> {
         let (jobs, queue) = mpsc::unbounded_channel();
         std::thread::Builder::new().name("archive".into()).spawn(move || {
             // SAFETY: the call accesses no memory. 0 means the calling thread, and on failure its priority is unchanged.
@@ -33,20 +35,23 @@ impl Clerk {
                 }
             }
         })?;
-        Ok(Clerk { jobs })
+        Ok(ArchiveWorker { jobs })
     }
 
     /// Runs the worker as a task on the node's own thread, for hosts that cannot spawn threads.
-    pub(crate) fn beside(host: &dyn crate::host::Host, desk: Rc<Desk>) -> Clerk {
+    pub(crate) fn start_on_node_thread(
+        host: &dyn crate::host::Host,
+        desk: Rc<ArchiveWriter>,
+    ) -> ArchiveWorker {
         let (jobs, queue) = mpsc::unbounded_channel();
         host.spawn(Box::pin(work(desk, queue)));
-        Clerk { jobs }
+        ArchiveWorker { jobs }
     }
 
     /// Runs `work` on the worker after all earlier jobs, and returns its result.
-    pub(crate) async fn ask<T: Send + 'static>(
+    pub(crate) async fn run_job<T: Send + 'static>(
         &self,
-        work: impl FnOnce(Rc<Desk>) -> LocalFuture<'static, Result<T, HistoryError>> + Send + 'static,
+        work: impl FnOnce(Rc<ArchiveWriter>) -> LocalFuture<'static, Result<T, HistoryError>> + Send + 'static,
     ) -> Result<T, HistoryError> {
         let (sender, done) = oneshot::channel();
         let job: Job = Box::new(move |desk| {
@@ -62,7 +67,7 @@ impl Clerk {
     }
 }
 
-async fn work(desk: Rc<Desk>, mut queue: mpsc::UnboundedReceiver<Job>) {
+async fn work(desk: Rc<ArchiveWriter>, mut queue: mpsc::UnboundedReceiver<Job>) {
     while let Some(job) = queue.recv().await {
         job(desk.clone()).await;
     }

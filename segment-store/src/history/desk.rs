@@ -10,9 +10,9 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use sextant_history::archive::{Archive, ArchiveError, create_own, probe};
+use sextant_history::archive::{Archive, ArchiveError, create_uniquely_named, probe};
 use sextant_history::fold::{FoldError, fold, plan};
-use sextant_history::list::{self, DocumentError, List, Newest, Sighting, Sweep, Sweeping};
+use sextant_history::list::{self, DescriptionTimestamp, DocumentError, List, Newest, Sweep, SweepProgress};
 use sextant_history::marker::Marker;
 use sextant_history::name::Group;
 use sextant_history::retention::{clean, retain};
@@ -28,7 +28,7 @@ use sextant_redo::{
 };
 
 use super::audit::Scrubbed;
-use super::duty::Known;
+use super::duty::ListSummary;
 use super::identity::Identity;
 use super::past::{self, Described, Describer, IsEncrypted};
 
@@ -126,7 +126,7 @@ pub(crate) struct Swept {
     /// The run has an image of every page in this range that was ever written.
     pub(crate) pages: Range<PageId>,
     /// Whether the range reaches the last page, which completes the sweep.
-    pub(crate) is_round: bool,
+    pub(crate) is_complete: bool,
 }
 
 /// A run that is being built.
@@ -144,7 +144,7 @@ struct Draft {
 pub(crate) type Opener = Box<dyn Fn() -> Result<Rc<dyn Archive>, ArchiveError>>;
 
 /// The archive thread's state: the open archive, the current lists and the run being built.
-pub(crate) struct Desk {
+pub(crate) struct ArchiveWriter {
     cluster: ClusterId,
     pub(super) node: NodeId,
     open: Opener,
@@ -171,15 +171,15 @@ pub(crate) struct Desk {
     pub(super) scrubbed: RefCell<BTreeMap<SegmentId, BTreeMap<String, Scrubbed>>>,
 }
 
-impl Desk {
+impl ArchiveWriter {
     /// Creates the state for one node. `random` is a seed that must differ at each startup.
     pub(crate) fn new(
         (cluster, node): (ClusterId, NodeId),
         open: Opener,
         clock: Box<dyn Fn() -> u64>,
         random: u64,
-    ) -> Desk {
-        Desk {
+    ) -> ArchiveWriter {
+        ArchiveWriter {
             cluster,
             node,
             open,
@@ -200,8 +200,8 @@ impl Desk {
     }
 
     /// Enables checking the archive's marker before each step.
-    pub(crate) fn identifying(self, identity: Identity) -> Desk {
-        Desk { identity: Some(identity), ..self }
+    pub(crate) fn with_identity(self, identity: Identity) -> ArchiveWriter {
+        ArchiveWriter { identity: Some(identity), ..self }
     }
 
     /// Unix time in seconds.
@@ -215,13 +215,13 @@ impl Desk {
     }
 
     /// Sets the source of volume descriptions.
-    pub(crate) fn describing(self, describe: Describer) -> Desk {
-        Desk { describe: Some(describe), ..self }
+    pub(crate) fn with_describer(self, describe: Describer) -> ArchiveWriter {
+        ArchiveWriter { describe: Some(describe), ..self }
     }
 
     /// Sets the encryption lookup, for a node that may hold encrypted volumes.
-    pub(crate) fn asking(self, is_encrypted: IsEncrypted) -> Desk {
-        Desk { is_encrypted: Some(is_encrypted), ..self }
+    pub(crate) fn with_encryption_lookup(self, is_encrypted: IsEncrypted) -> ArchiveWriter {
+        ArchiveWriter { is_encrypted: Some(is_encrypted), ..self }
     }
 
     /// Returns the archive after checking its marker. On first use, also opens it and probes for the guarantees that archiving
@@ -246,7 +246,7 @@ impl Desk {
 
     /// Ensures that an encrypted volume is never archived in plaintext. Call this before writing anything of the volume. A volume
     /// may become encrypted at any time, but never becomes unencrypted.
-    pub(crate) async fn admit(&self, volume: VolumeId) -> Result<(), HistoryError> {
+    pub(crate) async fn ensure_encryption(&self, volume: VolumeId) -> Result<(), HistoryError> {
         let Some(is_encrypted) = &self.is_encrypted else { return Ok(()) };
         let is_done = self.protected.borrow().contains(&volume);
         if is_done || !is_encrypted(volume).await? {
@@ -286,29 +286,29 @@ impl Desk {
     }
 
     /// Summarizes a group's newest list, and caches it if this node is the keeper.
-    pub(super) fn note(&self, segment: SegmentId, newest: Newest<List>) -> Known {
+    pub(super) fn remember_list(&self, segment: SegmentId, newest: Newest<List>) -> ListSummary {
         let list = &newest.document;
         let needs_sweep = list.complete_from().is_none();
         let swept = self.swept.borrow().get(&segment).copied();
         let is_due = needs_sweep || swept.is_none_or(|at| (self.clock)() >= at + SWEEP_AGAIN_S);
         let sweeps_from = match &list.sweeping {
-            Some(Sweeping { next, .. }) => Some(*next),
+            Some(SweepProgress { next, .. }) => Some(*next),
             None => is_due.then_some(PageId(0)),
         };
         let (number, keeper, archived) = (newest.number, list.keeper, list.archived);
         if keeper == self.node {
             self.lists.borrow_mut().insert(segment, newest);
         }
-        Known { number, keeper, archived, sweeps_from, needs_sweep }
+        ListSummary { number, keeper, archived, sweeps_from, needs_sweep }
     }
 
     /// Reads a group's newest list; `None` where it has none.
-    pub(crate) async fn newest(&self, segment: SegmentId) -> Result<Option<Known>, HistoryError> {
+    pub(crate) async fn newest(&self, segment: SegmentId) -> Result<Option<ListSummary>, HistoryError> {
         self.lists.borrow_mut().remove(&segment);
-        self.admit(segment.volume).await?;
+        self.ensure_encryption(segment.volume).await?;
         let archive = self.archive().await?;
         let newest = self.read_list(&*archive, segment).await?;
-        Ok(newest.map(|newest| self.note(segment, newest)))
+        Ok(newest.map(|newest| self.remember_list(segment, newest)))
     }
 
     /// Publishes a group's next list. Returns `None` if another node has already published that list number or a later one.
@@ -316,13 +316,13 @@ impl Desk {
         &self,
         segment: SegmentId,
         next: Newest<List>,
-    ) -> Result<Option<Known>, HistoryError> {
+    ) -> Result<Option<ListSummary>, HistoryError> {
         self.lists.borrow_mut().remove(&segment);
         let archive = self.archive().await?;
         let counts = list::publish(&*archive, &self.group(segment), next.number, &next.document).await?;
         // Check the marker again: the list is valid only if it reached the archive and not a temporarily empty mount point.
         self.identify(&*archive).await?;
-        Ok(counts.then(|| self.note(segment, next)))
+        Ok(counts.then(|| self.remember_list(segment, next)))
     }
 
     /// Makes this node the group's keeper, provided that list `seen` (0 for none) is still the newest. Archiving resumes after
@@ -332,8 +332,8 @@ impl Desk {
         segment: SegmentId,
         seen: u64,
         from: Lsn,
-    ) -> Result<Option<Known>, HistoryError> {
-        self.admit(segment.volume).await?;
+    ) -> Result<Option<ListSummary>, HistoryError> {
+        self.ensure_encryption(segment.volume).await?;
         let archive = self.archive().await?;
         let newest = list::newest::<List>(&*archive, &self.group(segment)).await?;
         let none = || Newest { number: 0, document: List::empty(self.node, Lsn::ZERO) };
@@ -347,7 +347,7 @@ impl Desk {
                 let (empty, bytes) =
                     RunBuilder::new(group, list.archived).finish(idle, PageId(0)..PageId(0))?;
                 let run = empty.info(number + 1, self.random());
-                create_own(&*archive, &group.object(&run.object), bytes).await?;
+                create_uniquely_named(&*archive, &group.object(&run.object), bytes).await?;
                 list.push(run);
             }
             // Without an earlier list, the volume may simply predate archiving, so do not warn.
@@ -397,7 +397,7 @@ impl Desk {
         &self,
         segment: SegmentId,
         swept: Option<Swept>,
-    ) -> Result<(Option<Known>, u64), HistoryError> {
+    ) -> Result<(Option<ListSummary>, u64), HistoryError> {
         let (draft, newest) = (self.draft.take(), self.lists.borrow_mut().remove(&segment));
         let draft = draft.filter(|draft| draft.segment == segment).ok_or(HistoryError::Superseded)?;
         let Newest { number, document: mut list } = newest.ok_or(HistoryError::Superseded)?;
@@ -407,11 +407,11 @@ impl Desk {
         let (finished, bytes) = builder.finish(to, pages)?;
         let run = finished.info(number + 1, self.random());
         let archive = self.archive().await?;
-        create_own(&*archive, &self.group(segment).object(&run.object), bytes).await?;
+        create_uniquely_named(&*archive, &self.group(segment).object(&run.object), bytes).await?;
         list.push(run);
         list.whole = whole;
         if let Some(swept) = swept {
-            if swept.is_round {
+            if swept.is_complete {
                 self.swept.borrow_mut().insert(segment, (self.clock)());
             }
             note_sweep(&mut list, (from, to), highest, &swept);
@@ -424,15 +424,18 @@ impl Desk {
     pub(super) async fn describe(&self, volume: VolumeId) -> Result<(), HistoryError> {
         let Some(describe) = &self.describe else { return Ok(()) };
         let Some(Described { about, epoch, renamed_at }) = describe(volume).await else { return Ok(()) };
-        self.admit(volume).await?;
-        let sighting =
-            Sighting { micros: renamed_at.unwrap_or(self.now() * MICROS), epoch, is_new_name: false };
+        self.ensure_encryption(volume).await?;
+        let sighting = DescriptionTimestamp {
+            micros: renamed_at.unwrap_or(self.now() * MICROS),
+            epoch,
+            is_new_name: false,
+        };
         Ok(list::describe(&*self.archive().await?, (self.cluster, volume), &about, sighting).await?)
     }
 
     /// Updates the volume's description, follows the volume's log chain through the runs of all groups, and records in group 0's
     /// list how far that chain is complete.
-    pub(crate) async fn follow(&self, segment: SegmentId) -> Result<(), HistoryError> {
+    pub(crate) async fn follow_volume_chain(&self, segment: SegmentId) -> Result<(), HistoryError> {
         let newest = self.lists.borrow().get(&segment).cloned();
         let Some(Newest { number, document: mut list }) = newest else { return Ok(()) };
         let archive = self.archive().await?;
@@ -460,11 +463,11 @@ impl Desk {
     /// Performs archive maintenance: merges runs when due, drops expired runs, and deletes objects that no list refers to. Returns
     /// `None` if another node has become the keeper. If `is_hurried` is set, large merges are postponed, because nothing is
     /// archived during one.
-    pub(crate) async fn tend(
+    pub(crate) async fn run_maintenance(
         &self,
         segment: SegmentId,
         is_hurried: bool,
-    ) -> Result<Option<Known>, HistoryError> {
+    ) -> Result<Option<ListSummary>, HistoryError> {
         let newest = self.lists.borrow().get(&segment).cloned();
         let Some(Newest { number, document: mut list }) = newest else { return Ok(None) };
         let (archive, group, now) = (self.archive().await?, self.group(segment), (self.clock)());
@@ -481,7 +484,7 @@ impl Desk {
         }
         let cleaned = self.cleaned.borrow().get(&segment).copied();
         if cleaned.is_none_or(|at| now >= at + CLEAN_AGAIN_S) {
-            if let Some(needs) = past::needs(&*archive, group, &list, now).await? {
+            if let Some(needs) = past::retention_needs(&*archive, group, &list, now).await? {
                 let kept = retain(&list, &needs);
                 if kept != list {
                     return self.publish(segment, Newest { number: number + 1, document: kept }).await;
@@ -491,7 +494,7 @@ impl Desk {
             clean(&*archive, &group, self.node, &BTreeSet::new(), now).await?;
             self.cleaned.borrow_mut().insert(segment, now);
         }
-        Ok(Some(self.note(segment, Newest { number, document: list })))
+        Ok(Some(self.remember_list(segment, Newest { number, document: list })))
     }
 }
 
@@ -503,12 +506,12 @@ fn links_of(batch: &Batch, (from, to): (Lsn, Lsn)) -> impl Iterator<Item = Recor
 
 /// Records in `list` the sweep progress of the run `(from, to]`, whose sweep images are no newer than `highest`.
 fn note_sweep(list: &mut List, (from, to): (Lsn, Lsn), highest: Lsn, swept: &Swept) {
-    let begins = Sweeping { from, next: PageId(0), highest: Lsn::ZERO };
-    let Sweeping { from, highest: before, .. } = list.sweeping.take().unwrap_or(begins);
+    let begins = SweepProgress { from, next: PageId(0), highest: Lsn::ZERO };
+    let SweepProgress { from, highest: before, .. } = list.sweeping.take().unwrap_or(begins);
     let highest = highest.max(before);
-    if swept.is_round {
+    if swept.is_complete {
         list.sweeps.push(Sweep { from, to, highest });
     } else {
-        list.sweeping = Some(Sweeping { from, next: swept.pages.end, highest });
+        list.sweeping = Some(SweepProgress { from, next: swept.pages.end, highest });
     }
 }

@@ -25,11 +25,11 @@ pub(crate) const RUN_BYTES: u64 = 32 << 20;
 /// another segment to take over.
 pub(crate) const RUN_TIME: Duration = Duration::from_secs(45);
 /// How long the archived LSN must stall before another segment takes over from a running keeper.
-pub(crate) const STANDS_STILL: Duration = Duration::from_secs(180);
+pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// The takeover timeout while a client waits for a small backlog, which a working keeper would archive immediately.
 const AWAITED: Duration = Duration::from_secs(10);
 /// A backlog below this size counts as small.
-pub(crate) const LITTLE_BYTES: u64 = 256 << 10;
+pub(crate) const SMALL_BACKLOG_BYTES: u64 = 256 << 10;
 /// The granularity of log arrival times.
 const ARRIVAL_STEP: Duration = Duration::from_secs(5);
 /// The maximum number of arrival times to remember.
@@ -45,7 +45,7 @@ const PAUSE_AWAITED: Duration = Duration::from_secs(1);
 
 /// A summary of a group's newest archive list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Known {
+pub(crate) struct ListSummary {
     /// The list's number.
     pub(crate) number: u64,
     /// The node that published the list, and so archives the group.
@@ -71,18 +71,18 @@ pub(crate) struct Backlog {
     /// Whether the known keeper is down or has left the group.
     pub(crate) is_keeper_gone: bool,
     /// Whether this node retains much log only for the archive.
-    pub(crate) is_pressed: bool,
+    pub(crate) holds_much_log: bool,
     /// Whether a client is waiting for the backlog to be archived.
     pub(crate) is_wanted: bool,
 }
 
 /// The next archiving step for a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Next {
+pub(crate) enum ArchiveStep {
     /// Do nothing for now.
-    Rest,
+    Idle,
     /// Read the newest list.
-    Ask,
+    ReadList,
     /// Become the keeper by publishing the next list.
     Claim {
         /// The LSN after which the next run starts. If it is above the archived LSN, the archive gets a gap.
@@ -94,10 +94,10 @@ pub(crate) enum Next {
 
 /// The archiving schedule of one segment. Times are by the host's clock.
 #[derive(Debug, Clone)]
-pub(crate) struct Duty {
+pub(crate) struct ArchiveSchedule {
     me: NodeId,
     /// The newest list as last read or published, or `None` if there was none.
-    known: Option<Known>,
+    known: Option<ListSummary>,
     /// Whether `known` can be trusted: no failure or lost race has occurred since it was read.
     is_sure: bool,
     asked_at: Duration,
@@ -113,12 +113,12 @@ pub(crate) struct Duty {
     settled: Option<(Lsn, Lsn)>,
 }
 
-impl Duty {
+impl ArchiveSchedule {
     /// Creates the schedule for node `me`, which has not read any list yet.
-    pub(crate) fn new(me: NodeId) -> Duty {
+    pub(crate) fn new(me: NodeId) -> ArchiveSchedule {
         let (known, behind_since, awaited_since, arrivals) = (None, None, None, VecDeque::new());
         let (asked_at, failed_at) = (Duration::ZERO, Duration::ZERO);
-        Duty {
+        ArchiveSchedule {
             me,
             known,
             is_sure: false,
@@ -138,7 +138,7 @@ impl Duty {
     }
 
     /// The newest list, as far as it is known.
-    pub(crate) fn known(&self) -> Option<Known> {
+    pub(crate) fn known(&self) -> Option<ListSummary> {
         self.known
     }
 
@@ -172,11 +172,11 @@ impl Duty {
     }
 
     /// Decides the next archiving step.
-    pub(crate) fn next(&mut self, now: Duration, copy: &Backlog) -> Next {
+    pub(crate) fn next(&mut self, now: Duration, copy: &Backlog) -> ArchiveStep {
         let next = self.decide(now, copy);
         let is_done =
             copy.bytes == 0 && self.failures == 0 && self.known.is_none_or(|known| !known.needs_sweep);
-        self.settled = (next == Next::Rest && is_done).then_some((copy.log_start, copy.end));
+        self.settled = (next == ArchiveStep::Idle && is_done).then_some((copy.log_start, copy.end));
         next
     }
 
@@ -185,45 +185,45 @@ impl Duty {
         self.settled == Some((log_start, end))
     }
 
-    fn decide(&mut self, now: Duration, copy: &Backlog) -> Next {
+    fn decide(&mut self, now: Duration, copy: &Backlog) -> ArchiveStep {
         self.note_backlog(now, copy);
         let longest = if copy.is_wanted { PAUSE_AWAITED } else { PAUSE_MAX };
         if self.failures > 0
             && now < self.failed_at + Duration::from_secs(1 << (self.failures - 1).min(6)).min(longest)
         {
-            return Next::Rest;
+            return ArchiveStep::Idle;
         }
         if !self.is_sure {
-            return Next::Ask;
+            return ArchiveStep::ReadList;
         }
         let Some(known) = self.known else {
             let is_empty = copy.bytes == 0 && copy.log_start == Lsn::ZERO;
-            return if is_empty { Next::Rest } else { Next::Claim { from: copy.log_start } };
+            return if is_empty { ArchiveStep::Idle } else { ArchiveStep::Claim { from: copy.log_start } };
         };
         let reaches_back = copy.log_start <= known.archived;
         if known.keeper == self.me && reaches_back {
             let is_awaited = copy.is_wanted && copy.bytes > 0;
             let ends =
                 copy.bytes >= RUN_BYTES || self.lag(now) >= RUN_TIME || known.needs_sweep || is_awaited;
-            return if ends { Next::Run } else { Next::Rest };
+            return if ends { ArchiveStep::Run } else { ArchiveStep::Idle };
         }
-        let is_awaited = copy.bytes < LITTLE_BYTES && elapsed(self.awaited_since, now) >= AWAITED;
+        let is_awaited = copy.bytes < SMALL_BACKLOG_BYTES && elapsed(self.awaited_since, now) >= AWAITED;
         // A claim fails if the known list is outdated, so there is no need to reread the list first.
         if reaches_back && (copy.bytes > 0 || known.needs_sweep) && (copy.is_keeper_gone || is_awaited) {
-            return Next::Claim { from: known.archived };
+            return ArchiveStep::Claim { from: known.archived };
         }
         let (lag, since_asked) = (elapsed(self.behind_since, now), now.saturating_sub(self.asked_at));
-        let stands_still = if reaches_back { STANDS_STILL } else { 2 * STANDS_STILL };
+        let stands_still = if reaches_back { STALL_TIMEOUT } else { 2 * STALL_TIMEOUT };
         if lag >= stands_still && since_asked < FRESH {
-            return Next::Claim { from: known.archived.max(copy.log_start) };
+            return ArchiveStep::Claim { from: known.archived.max(copy.log_start) };
         }
-        let ask_again = if copy.is_pressed { PRESSED } else { STANDS_STILL };
-        if lag >= ask_again && since_asked >= ask_again { Next::Ask } else { Next::Rest }
+        let ask_again = if copy.holds_much_log { PRESSED } else { STALL_TIMEOUT };
+        if lag >= ask_again && since_asked >= ask_again { ArchiveStep::ReadList } else { ArchiveStep::Idle }
     }
 
     /// Records the newest list, which was just read or published.
-    pub(crate) fn on_newest(&mut self, now: Duration, newest: Option<Known>) {
-        let archived = |known: Option<Known>| known.map(|known| known.archived);
+    pub(crate) fn on_newest(&mut self, now: Duration, newest: Option<ListSummary>) {
+        let archived = |known: Option<ListSummary>| known.map(|known| known.archived);
         // Restart the stall timer after progress, and after failures: no keeper can advance while the archive is unreachable.
         if archived(newest) != archived(self.known) || self.failures > 0 {
             self.behind_since = None;
@@ -237,7 +237,7 @@ impl Duty {
     }
 
     /// Records that another node published the next list first.
-    pub(crate) fn on_beaten(&mut self) {
+    pub(crate) fn on_lost_race(&mut self) {
         (self.is_sure, self.settled) = (false, None);
     }
 
@@ -264,9 +264,9 @@ mod tests {
         Duration::from_secs(seconds)
     }
 
-    fn list(keeper: NodeId, archived: u64) -> Option<Known> {
+    fn list(keeper: NodeId, archived: u64) -> Option<ListSummary> {
         let (sweeps_from, needs_sweep) = (None, false);
-        Some(Known { number: 1, keeper, archived: Lsn(archived), sweeps_from, needs_sweep })
+        Some(ListSummary { number: 1, keeper, archived: Lsn(archived), sweeps_from, needs_sweep })
     }
 
     /// Returns a backlog with log from `log_start`, of which `bytes` are not archived.
@@ -275,36 +275,39 @@ mod tests {
     }
 
     /// Returns a schedule that read this list at second 0.
-    fn duty(newest: Option<Known>) -> Duty {
-        let mut duty = Duty::new(ME);
-        assert_eq!(duty.next(at(0), &copy(0, 0)), Next::Ask);
+    fn duty(newest: Option<ListSummary>) -> ArchiveSchedule {
+        let mut duty = ArchiveSchedule::new(ME);
+        assert_eq!(duty.next(at(0), &copy(0, 0)), ArchiveStep::ReadList);
         duty.on_newest(at(0), newest);
         duty
     }
 
     /// Polls once per second starting at `from`, and returns the first step other than `Rest`, with its time.
-    fn first_step(duty: &mut Duty, from: u64, copy: &Backlog) -> (u64, Next) {
+    fn first_step(duty: &mut ArchiveSchedule, from: u64, copy: &Backlog) -> (u64, ArchiveStep) {
         let step = |second| (second, duty.next(at(second), copy));
-        (from..from + 10_000).map(step).find(|(_, next)| *next != Next::Rest).expect("it does something")
+        (from..from + 10_000)
+            .map(step)
+            .find(|(_, next)| *next != ArchiveStep::Idle)
+            .expect("it does something")
     }
 
     #[test]
     fn where_there_is_no_list_whoever_has_log_makes_the_first() {
         let mut duty = duty(None);
-        assert_eq!(duty.next(at(1), &copy(0, 0)), Next::Rest, "an empty group has no history");
-        assert_eq!(duty.next(at(2), &copy(0, 1)), Next::Claim { from: Lsn(0) });
+        assert_eq!(duty.next(at(1), &copy(0, 0)), ArchiveStep::Idle, "an empty group has no history");
+        assert_eq!(duty.next(at(2), &copy(0, 1)), ArchiveStep::Claim { from: Lsn(0) });
         // The volume predates archiving and is idle.
-        assert_eq!(duty.next(at(3), &copy(70, 0)), Next::Claim { from: Lsn(70) });
-        duty.on_beaten();
-        assert_eq!(duty.next(at(3), &copy(70, 0)), Next::Ask);
+        assert_eq!(duty.next(at(3), &copy(70, 0)), ArchiveStep::Claim { from: Lsn(70) });
+        duty.on_lost_race();
+        assert_eq!(duty.next(at(3), &copy(70, 0)), ArchiveStep::ReadList);
     }
 
     #[test]
     fn a_copy_is_settled_only_while_the_archive_lacks_nothing() {
         let mut keeper = duty(list(ME, 90));
-        assert_eq!(keeper.next(at(1), &copy(40, 0)), Next::Rest);
+        assert_eq!(keeper.next(at(1), &copy(40, 0)), ArchiveStep::Idle);
         assert!(keeper.is_settled(Lsn(40), Lsn(90)) && !keeper.is_settled(Lsn(40), Lsn(91)));
-        assert_eq!(keeper.next(at(2), &copy(40, 1)), Next::Rest);
+        assert_eq!(keeper.next(at(2), &copy(40, 1)), ArchiveStep::Idle);
         assert!(!keeper.is_settled(Lsn(40), Lsn(90)), "a run is due later");
         keeper.next(at(3), &copy(40, 0));
         keeper.on_failure(at(4));
@@ -314,48 +317,52 @@ mod tests {
     #[test]
     fn a_run_ends_by_size_or_time_or_at_once_for_the_first_sweep() {
         let mut keeper = duty(list(ME, 50));
-        assert_eq!(first_step(&mut keeper, 5, &copy(40, 9)), (50, Next::Run));
+        assert_eq!(first_step(&mut keeper, 5, &copy(40, 9)), (50, ArchiveStep::Run));
         keeper.on_newest(at(66), list(ME, 90));
-        assert_eq!(keeper.next(at(67), &copy(40, RUN_BYTES - 1)), Next::Rest);
-        assert_eq!(keeper.next(at(68), &copy(40, RUN_BYTES)), Next::Run);
+        assert_eq!(keeper.next(at(67), &copy(40, RUN_BYTES - 1)), ArchiveStep::Idle);
+        assert_eq!(keeper.next(at(68), &copy(40, RUN_BYTES)), ArchiveStep::Run);
         keeper.on_newest(at(69), list(ME, 110));
         assert_eq!(
             keeper.next(at(70), &Backlog { is_wanted: true, ..copy(40, 0) }),
-            Next::Rest,
+            ArchiveStep::Idle,
             "there is nothing"
         );
-        assert_eq!(keeper.next(at(70), &Backlog { is_wanted: true, ..copy(40, 1) }), Next::Run);
-        keeper.on_newest(at(70), list(ME, 120).map(|known| Known { needs_sweep: true, ..known }));
-        assert_eq!(keeper.next(at(70), &copy(40, 0)), Next::Run);
+        assert_eq!(keeper.next(at(70), &Backlog { is_wanted: true, ..copy(40, 1) }), ArchiveStep::Run);
+        keeper.on_newest(at(70), list(ME, 120).map(|known| ListSummary { needs_sweep: true, ..known }));
+        assert_eq!(keeper.next(at(70), &copy(40, 0)), ArchiveStep::Run);
     }
 
     #[test]
     fn another_copy_takes_over_when_the_archived_point_stands_still() {
         let (mut follower, log) = (duty(list(OTHER, 50)), copy(40, 1));
         // An hour without new log does not count as a stall.
-        assert_eq!(follower.next(at(3600), &copy(40, 0)), Next::Rest);
-        assert_eq!(first_step(&mut follower, 3601, &log), (3781, Next::Ask));
+        assert_eq!(follower.next(at(3600), &copy(40, 0)), ArchiveStep::Idle);
+        assert_eq!(first_step(&mut follower, 3601, &log), (3781, ArchiveStep::ReadList));
         follower.on_newest(at(3781), list(OTHER, 60));
-        assert_eq!(first_step(&mut follower, 3782, &log), (3962, Next::Ask), "the keeper lives");
+        assert_eq!(first_step(&mut follower, 3782, &log), (3962, ArchiveStep::ReadList), "the keeper lives");
         follower.on_newest(at(3962), list(OTHER, 60));
-        assert_eq!(follower.next(at(3963), &log), Next::Claim { from: Lsn(60) });
+        assert_eq!(follower.next(at(3963), &log), ArchiveStep::Claim { from: Lsn(60) });
         follower.on_newest(at(3963), list(ME, 60));
-        assert_eq!(follower.next(at(3964), &log), Next::Run, "there is much to catch up with");
+        assert_eq!(follower.next(at(3964), &log), ArchiveStep::Run, "there is much to catch up with");
     }
 
     #[test]
     fn another_copy_takes_over_from_a_dead_keeper_within_the_minute() {
         let (mut follower, log) = (duty(list(OTHER, 50)), copy(40, 1));
-        assert_eq!(follower.next(at(1), &log), Next::Rest);
+        assert_eq!(follower.next(at(1), &log), ArchiveStep::Idle);
         let gone = Backlog { is_keeper_gone: true, ..log };
         assert_eq!(
             follower.next(at(40), &Backlog { log_start: Lsn(70), ..gone }),
-            Next::Rest,
+            ArchiveStep::Idle,
             "that would leave a gap"
         );
-        assert_eq!(follower.next(at(40), &gone), Next::Claim { from: Lsn(50) });
+        assert_eq!(follower.next(at(40), &gone), ArchiveStep::Claim { from: Lsn(50) });
         follower.on_newest(at(40), list(ME, 50));
-        assert_eq!(first_step(&mut follower, 40, &log), (46, Next::Run), "the log is as old as it was");
+        assert_eq!(
+            first_step(&mut follower, 40, &log),
+            (46, ArchiveStep::Run),
+            "the log is as old as it was"
+        );
     }
 
     #[test]
@@ -363,48 +370,51 @@ mod tests {
         let wanted = |bytes| Backlog { is_wanted: true, ..copy(40, bytes) };
         assert_eq!(
             first_step(&mut duty(list(OTHER, 50)), 1, &wanted(1)),
-            (11, Next::Claim { from: Lsn(50) })
+            (11, ArchiveStep::Claim { from: Lsn(50) })
         );
-        assert_eq!(first_step(&mut duty(list(OTHER, 50)), 1, &wanted(LITTLE_BYTES)), (181, Next::Ask));
+        assert_eq!(
+            first_step(&mut duty(list(OTHER, 50)), 1, &wanted(SMALL_BACKLOG_BYTES)),
+            (181, ArchiveStep::ReadList)
+        );
     }
 
     #[test]
     fn who_lacks_log_lets_the_others_go_first_and_leaves_a_gap() {
         for keeper in [ME, OTHER] {
             let (mut duty, log) = (duty(list(keeper, 50)), copy(70, 1));
-            assert_eq!(first_step(&mut duty, 1, &log), (181, Next::Ask));
+            assert_eq!(first_step(&mut duty, 1, &log), (181, ArchiveStep::ReadList));
             duty.on_newest(at(181), list(keeper, 50));
-            assert_eq!(first_step(&mut duty, 182, &log), (361, Next::Ask));
+            assert_eq!(first_step(&mut duty, 182, &log), (361, ArchiveStep::ReadList));
             duty.on_newest(at(361), list(keeper, 50));
-            assert_eq!(duty.next(at(362), &log), Next::Claim { from: Lsn(70) });
+            assert_eq!(duty.next(at(362), &log), ArchiveStep::Claim { from: Lsn(70) });
         }
     }
 
     #[test]
     fn nobody_takes_over_because_the_archive_was_away() {
         let (mut follower, log) = (duty(list(OTHER, 50)), copy(40, 1));
-        assert_eq!(first_step(&mut follower, 1, &log), (181, Next::Ask));
+        assert_eq!(first_step(&mut follower, 1, &log), (181, ArchiveStep::ReadList));
         let (mut now, mut pauses) = (181, Vec::new());
         for _ in 0..9 {
             follower.on_failure(at(now));
             let (next, step) = first_step(&mut follower, now, &log);
-            assert_eq!(step, Next::Ask);
+            assert_eq!(step, ArchiveStep::ReadList);
             pauses.push(next - now);
             now = next;
         }
         assert_eq!(pauses, [1, 2, 4, 8, 10, 10, 10, 10, 10]);
         follower.on_newest(at(now), list(OTHER, 50));
-        assert_eq!(first_step(&mut follower, now + 1, &log), (now + 181, Next::Ask));
+        assert_eq!(first_step(&mut follower, now + 1, &log), (now + 181, ArchiveStep::ReadList));
     }
 
     #[test]
     fn who_holds_much_log_asks_often_and_takes_over_no_sooner() {
         let mut follower = duty(list(OTHER, 50));
-        let log = Backlog { is_pressed: true, ..copy(40, 1) };
+        let log = Backlog { holds_much_log: true, ..copy(40, 1) };
         let (mut now, mut pauses) = (1, Vec::new());
         let taken_over = loop {
             match first_step(&mut follower, now, &log) {
-                (second, Next::Ask) => {
+                (second, ArchiveStep::ReadList) => {
                     pauses.push(second - now);
                     follower.on_newest(at(second), list(OTHER, 50));
                     now = second;
@@ -413,6 +423,6 @@ mod tests {
             }
         };
         assert!(pauses.len() > 10 && pauses.iter().all(|pause| *pause <= PRESSED.as_secs()), "{pauses:?}");
-        assert_eq!(taken_over, (181, Next::Claim { from: Lsn(50) }));
+        assert_eq!(taken_over, (181, ArchiveStep::Claim { from: Lsn(50) }));
     }
 }

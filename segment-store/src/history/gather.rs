@@ -12,8 +12,8 @@ use crate::core::{BLOCK_PAGES, StoredBatch};
 use crate::log::NodeLog;
 
 use super::desk::{HistoryError, RunLog, Swept};
-use super::duty::{Known, RUN_BYTES};
-use super::{Keeper, archivable, safe};
+use super::duty::{ListSummary, RUN_BYTES};
+use super::{Archiver, archivable, archivable_lsn};
 
 /// Bytes of log read under one pin, which blocks the reuse of freed space meanwhile.
 const PART_BYTES: u64 = 1 << 20;
@@ -24,7 +24,7 @@ const SWEEP_PAGES: (u64, u64) = (64, 4096);
 /// The number of runs per day, within which a sweep should complete.
 const RUNS_A_SWEEP: u64 = 24 * 60;
 
-impl Keeper {
+impl Archiver {
     /// Reads the log in `(after, up_to]`, up to the size of one run.
     pub(super) async fn read_log(
         &self,
@@ -65,7 +65,7 @@ impl Keeper {
 
     /// Builds the current image of a page. Also returns the LSN up to which it contains all records.
     async fn image(&self, segment: SegmentId, page: PageId) -> Result<(Page, Lsn), SegmentError> {
-        let complete = self.node.store().segments().get(&segment).map(|slot| safe(&slot.segment));
+        let complete = self.node.store().segments().get(&segment).map(|slot| archivable_lsn(&slot.segment));
         let complete = complete.ok_or(SegmentError::UnknownSegment { segment })?;
         Ok((self.node.page_at(segment, page, complete).await?, complete))
     }
@@ -92,7 +92,9 @@ impl Keeper {
                 }
             }
             let made = images.len();
-            self.clerk.ask(move |desk| Box::pin(async move { desk.add_images(&images, of_sweep) })).await?;
+            self.clerk
+                .run_job(move |desk| Box::pin(async move { desk.add_images(&images, of_sweep) }))
+                .await?;
             added += made;
             if made < some.len() {
                 break;
@@ -109,7 +111,7 @@ impl Keeper {
     pub(super) async fn sweep(
         &self,
         id: SegmentId,
-        known: &Known,
+        known: &ListSummary,
         log_bytes: u64,
     ) -> Result<Option<Swept>, HistoryError> {
         let Some(start) = known.sweeps_from else { return Ok(None) };
@@ -123,17 +125,17 @@ impl Keeper {
             }
             let Some(behind) = behind else {
                 let end = pages.last().map_or(next, |last| PageId(last.0 + 1));
-                return Ok(Some(Swept { pages: start..end, is_round: true }));
+                return Ok(Some(Swept { pages: start..end, is_complete: true }));
             };
             (next, left) = (behind, left.saturating_sub(added.max(1)));
         }
         let pages: Range<PageId> = start..next;
-        Ok((!pages.is_empty()).then_some(Swept { pages, is_round: false }))
+        Ok((!pages.is_empty()).then_some(Swept { pages, is_complete: false }))
     }
 
     /// Returns how many pages the next run sweeps: as many bytes as it has log, and enough to finish a sweep in a day. While runs
     /// are full, the log has priority.
-    fn pages_to_sweep(&self, id: SegmentId, known: &Known, log_bytes: u64) -> usize {
+    fn pages_to_sweep(&self, id: SegmentId, known: &ListSummary, log_bytes: u64) -> usize {
         let store = self.node.store();
         let blocks = store.segments().get(&id).map_or(0, |slot| slot.pages.map().numbers_from(0).count());
         let share = blocks as u64 * BLOCK_PAGES / RUNS_A_SWEEP;
@@ -169,7 +171,9 @@ impl Keeper {
 /// Reads batches from the cache, or from disk in large sequential reads. Returns copies, because the read buffers belong to this
 /// thread. The caller must verify the checksums.
 async fn read_batches(log: &NodeLog, batches: &[StoredBatch]) -> Result<Vec<Bytes>, HistoryError> {
-    let read = log.read_batches(batches, async |run| log.read_stretch(run.first()?, run.last()?).await).await;
+    let read = log
+        .read_batches(batches, async |run| log.read_span_in_background(run.first()?, run.last()?).await)
+        .await;
     let copy = |(bytes, batch): (Option<Bytes>, &StoredBatch)| {
         let unreadable = || SegmentError::Damaged { what: format!("hot log at {:?}", batch.at) };
         Ok(Bytes::copy_from_slice(&bytes.ok_or_else(unreadable)?))

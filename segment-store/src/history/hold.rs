@@ -35,7 +35,7 @@ pub(crate) struct ArchiveHold {
     is_changed: Cell<bool>,
     /// The groups for which a client is waiting until their log is archived.
     wanted: RefCell<BTreeSet<SegmentId>>,
-    asked: Notify,
+    archiving_requested: Notify,
     /// The archive status reported to operators.
     pub(crate) report: RefCell<Report>,
 }
@@ -64,26 +64,26 @@ impl ArchiveHold {
     /// Records that only the archive can still need the log below `file`.
     pub(crate) fn release(&self, file: u32, store: &Store) {
         self.released.set(self.released.get().max(file));
-        self.count(store);
+        self.recount_batches(store);
         self.is_changed.set(true);
     }
 
     /// Recounts the batches in released files.
-    pub(crate) fn count(&self, store: &Store) {
+    pub(crate) fn recount_batches(&self, store: &Store) {
         self.batches.set(store.batches_below(self.released.get()));
     }
 
     /// Requests that a group's current log be archived now, because a client is waiting.
-    pub(crate) fn ask(&self, segment: SegmentId) {
+    pub(crate) fn request_archiving(&self, segment: SegmentId) {
         if self.is_on() {
             self.wanted.borrow_mut().insert(segment);
-            self.asked.notify_one();
+            self.archiving_requested.notify_one();
         }
     }
 
     /// Resolves when archiving has been requested since the last call.
-    pub(crate) async fn asked(&self) {
-        self.asked.notified().await;
+    pub(crate) async fn archiving_requested(&self) {
+        self.archiving_requested.notified().await;
     }
 
     /// Whether a client is waiting for this group's log to be archived.
@@ -92,7 +92,7 @@ impl ArchiveHold {
     }
 
     /// Clears a group's archiving request, once its backlog is archived.
-    pub(crate) fn served(&self, segment: SegmentId) {
+    pub(crate) fn clear_request(&self, segment: SegmentId) {
         self.wanted.borrow_mut().remove(&segment);
     }
 
@@ -109,7 +109,7 @@ impl ArchiveHold {
     }
 
     /// Whether so much log is retained that the archived LSN should be refreshed soon. `first` is the oldest existing log file.
-    pub(crate) fn is_pressed(&self, first: u32, options: &NodeOptions) -> bool {
+    pub(crate) fn holds_much_log(&self, first: u32, options: &NodeOptions) -> bool {
         self.files_held(first) > self.files_max(options) / 4
             || self.batches.get() > options.pending_records_max / 4
     }
@@ -138,7 +138,7 @@ impl ArchiveHold {
     }
 
     /// Forces the freeable range to be recomputed, after an attempt to free it failed.
-    pub(crate) fn look_again(&self) {
+    pub(crate) fn mark_changed(&self) {
         self.is_changed.set(true);
     }
 

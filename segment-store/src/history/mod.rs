@@ -41,7 +41,7 @@ use std::rc::Rc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use sextant_history::archive::{self, Archive, ArchiveError};
-use sextant_history::list::About;
+use sextant_history::list::VolumeDescription;
 use sextant_meta::MetaClient;
 use sextant_node::disk_space;
 use sextant_redo::{Lsn, PgId, SegmentId, VolumeId};
@@ -53,9 +53,9 @@ use crate::outage::Outage;
 use crate::peers::{Peers, TcpPeers};
 use crate::{NodeError, SegmentConfig};
 
-use clerk::Clerk;
-use desk::{Desk, HistoryError, Opener};
-use duty::{Backlog, Duty, Known, LITTLE_BYTES, Next, RUN_BYTES};
+use clerk::ArchiveWorker;
+use desk::{ArchiveWriter, HistoryError, Opener};
+use duty::{ArchiveSchedule, ArchiveStep, Backlog, ListSummary, RUN_BYTES, SMALL_BACKLOG_BYTES};
 use identity::Identity;
 use report::Report;
 
@@ -74,10 +74,10 @@ const AUDIT_BYTES: u64 = 16 << 20;
 const FREE_SHARE: u64 = 20;
 
 /// The task that archives the groups of which this node has a full segment.
-pub(crate) struct Keeper {
+pub(crate) struct Archiver {
     node: Rc<Node>,
-    clerk: Clerk,
-    duties: RefCell<BTreeMap<SegmentId, Duty>>,
+    clerk: ArchiveWorker,
+    duties: RefCell<BTreeMap<SegmentId, ArchiveSchedule>>,
     /// The current archiving outage: the archive is unusable, or local data cannot be read.
     trouble: Outage,
     /// The source of node liveness. Without it, a keeper is replaced only when archiving stalls.
@@ -106,7 +106,7 @@ impl Options {
 }
 
 /// The archiving setup for a node that has no configuration file, as in a simulator.
-pub struct Keeping {
+pub struct ArchiverSetup {
     /// The archive to write to.
     pub archive: Rc<dyn Archive>,
     /// Unix time in seconds.
@@ -116,18 +116,18 @@ pub struct Keeping {
     /// The maximum bytes of log to retain only for the archive.
     pub hold_bytes: u64,
     /// Returns a volume's description, including its retention window.
-    pub describe: Box<dyn Fn(VolumeId) -> Option<About>>,
+    pub describe: Box<dyn Fn(VolumeId) -> Option<VolumeDescription>>,
 }
 
 /// Starts archiving a node's groups, using only tasks on the node's own host.
-pub fn keep(node: &Rc<Node>, keeping: Keeping) {
-    let Keeping { archive, clock, random, hold_bytes, describe } = keeping;
+pub fn start_archiver(node: &Rc<Node>, keeping: ArchiverSetup) {
+    let ArchiverSetup { archive, clock, random, hold_bytes, describe } = keeping;
     let of = (node.identity.cluster, node.identity.node);
-    let desk = Desk::new(of, Box::new(move || Ok(archive.clone())), clock, random);
+    let desk = ArchiveWriter::new(of, Box::new(move || Ok(archive.clone())), clock, random);
     let describe = move |volume| describe(volume).map(past::Described::from);
-    let desk = desk.describing(Box::new(move |volume| Box::pin(std::future::ready(describe(volume)))));
-    let clerk = Clerk::beside(&*node.context.host, Rc::new(desk));
-    Keeper::start(node, clerk, Options::holding(hold_bytes));
+    let desk = desk.with_describer(Box::new(move |volume| Box::pin(std::future::ready(describe(volume)))));
+    let clerk = ArchiveWorker::start_on_node_thread(&*node.context.host, Rc::new(desk));
+    Archiver::start(node, clerk, Options::holding(hold_bytes));
 }
 
 /// Starts archiving this node's groups, if an archive is configured. An unreachable archive is retried, but an invalid address is
@@ -148,18 +148,19 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>
     // The archive thread has its own runtime, so it needs its own connections.
     let meta = MetaClient::new(config.meta.clone());
     let desk = move || {
-        let desk = Desk::new(of, opener(address), Box::new(unix_time), random).identifying(identity);
-        let desk = desk.describing(past::describer(meta.clone(), hours));
-        if may_be_encrypted { desk.asking(past::asker(meta)) } else { desk }
+        let desk =
+            ArchiveWriter::new(of, opener(address), Box::new(unix_time), random).with_identity(identity);
+        let desk = desk.with_describer(past::describer(meta.clone(), hours));
+        if may_be_encrypted { desk.with_encryption_lookup(past::encryption_lookup(meta)) } else { desk }
     };
-    let clerk = Clerk::start(desk).map_err(NodeError::Runtime)?;
+    let clerk = ArchiveWorker::start(desk).map_err(NodeError::Runtime)?;
     let data = config.data.clone();
     let has_room = move || {
         let space = disk_space::measure(&data);
         space.is_ok_and(|space| space.free_bytes > space.total_bytes / FREE_SHARE)
     };
     let (hold_bytes, has_room) = (config.archive_hold_bytes, Box::new(has_room));
-    Keeper::start(node, clerk, Options { hold_bytes, has_room, peers: Some(peers), audits: true });
+    Archiver::start(node, clerk, Options { hold_bytes, has_room, peers: Some(peers), audits: true });
     Ok(())
 }
 
@@ -175,15 +176,19 @@ fn unix_time() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_secs())
 }
 
-impl Keeper {
+impl Archiver {
     /// Starts the tasks, which end when the node fails.
-    fn start(node: &Rc<Node>, clerk: Clerk, Options { hold_bytes, has_room, peers, audits }: Options) {
+    fn start(
+        node: &Rc<Node>,
+        clerk: ArchiveWorker,
+        Options { hold_bytes, has_room, peers, audits }: Options,
+    ) {
         node.log.hold.begin(hold_bytes);
         let host = &node.context.host;
         let (duties, trouble) = (RefCell::default(), Outage::default());
         let (audit_due, audited) = (Cell::new(audits.then(|| host.now())), Cell::default());
         let keeper =
-            Rc::new(Keeper { node: node.clone(), clerk, duties, trouble, peers, audit_due, audited });
+            Rc::new(Archiver { node: node.clone(), clerk, duties, trouble, peers, audit_due, audited });
         host.spawn(Box::pin(keeper.run()));
         host.spawn(Box::pin(watch_space(node.clone(), has_room)));
     }
@@ -212,7 +217,7 @@ impl Keeper {
             if !has_more {
                 tokio::select! {
                     biased;
-                    () = self.node.log.hold.asked() => {}
+                    () = self.node.log.hold.archiving_requested() => {}
                     () = self.node.context.host.sleep(LOOK) => {}
                 }
             }
@@ -236,8 +241,9 @@ impl Keeper {
         for (id, slot) in store.segments() {
             while duties.next_if(|(other, _)| *other < id).is_some() {}
             let duty = duties.next_if(|(other, _)| *other == id).map(|(_, duty)| duty);
-            let is_settled = duty
-                .is_some_and(|duty| duty.is_settled(slot.segment.chain().log_start(), safe(&slot.segment)));
+            let is_settled = duty.is_some_and(|duty| {
+                duty.is_settled(slot.segment.chain().log_start(), archivable_lsn(&slot.segment))
+            });
             if !is_settled || hold.is_wanted(*id) {
                 due.push(*id);
             }
@@ -248,13 +254,15 @@ impl Keeper {
 
     /// Checks the archive's marker, and audits the next groups that this node archives.
     async fn audit_some(&self) {
-        let checked = self.clerk.ask(|desk| Box::pin(async move { desk.archive().await.map(drop) })).await;
+        let checked =
+            self.clerk.run_job(|desk| Box::pin(async move { desk.archive().await.map(drop) })).await;
         self.report().set_failing(None, self.now(), checked.as_ref().err().map(ToString::to_string));
         if let Err(error) = checked {
             return self.warn(&error);
         }
-        let is_kept =
-            |(id, duty): &(&SegmentId, &Duty)| duty.is_keeper() && self.backlog(**id, duty).is_some();
+        let is_kept = |(id, duty): &(&SegmentId, &ArchiveSchedule)| {
+            duty.is_keeper() && self.backlog(**id, duty).is_some()
+        };
         let mut kept: Vec<SegmentId> =
             self.duties.borrow().iter().filter(is_kept).map(|(id, _)| *id).collect();
         let first = kept.partition_point(|id| Some(*id) <= self.audited.get());
@@ -263,7 +271,11 @@ impl Keeper {
         for id in kept.into_iter().take(AUDIT_GROUPS) {
             let outcome = self.audit(id, &mut budget).await;
             // A clean audit has only read the archive, so it does not prove that writes work.
-            self.conclude(id, if matches!(outcome, Ok(Some(_))) { Next::Ask } else { Next::Run }, outcome);
+            self.conclude(
+                id,
+                if matches!(outcome, Ok(Some(_))) { ArchiveStep::ReadList } else { ArchiveStep::Run },
+                outcome,
+            );
             self.audited.set(Some(id));
             if budget == 0 {
                 break;
@@ -277,19 +289,21 @@ impl Keeper {
             let Some((next, known)) = self.next(id) else { return false };
             let seen = known.map_or(0, |known| known.number);
             let outcome = match next {
-                Next::Rest => return false,
-                Next::Ask => self.clerk.ask(move |desk| Box::pin(async move { desk.newest(id).await })).await,
-                Next::Claim { from } => {
+                ArchiveStep::Idle => return false,
+                ArchiveStep::ReadList => {
+                    self.clerk.run_job(move |desk| Box::pin(async move { desk.newest(id).await })).await
+                }
+                ArchiveStep::Claim { from } => {
                     self.clerk
-                        .ask(move |desk| Box::pin(async move { desk.claim(id, seen, from).await }))
+                        .run_job(move |desk| Box::pin(async move { desk.claim(id, seen, from).await }))
                         .await
                 }
-                Next::Run => self.archive(id, known).await,
+                ArchiveStep::Run => self.archive(id, known).await,
             };
             let is_done = matches!(outcome, Ok(Some(_)));
             self.conclude(id, next, outcome);
             // Yield to the other groups after each run.
-            if next == Next::Run {
+            if next == ArchiveStep::Run {
                 return is_done;
             }
         }
@@ -297,16 +311,16 @@ impl Keeper {
     }
 
     /// Records the outcome of a step.
-    fn conclude(&self, id: SegmentId, step: Next, outcome: Result<Option<Known>, HistoryError>) {
+    fn conclude(&self, id: SegmentId, step: ArchiveStep, outcome: Result<Option<ListSummary>, HistoryError>) {
         let (now, mut duties) = (self.now(), self.duties.borrow_mut());
         self.report().set_active(now);
         let Some(duty) = duties.get_mut(&id) else { return };
         match outcome {
-            Ok(None) if step != Next::Ask => duty.on_beaten(),
+            Ok(None) if step != ArchiveStep::ReadList => duty.on_lost_race(),
             Ok(newest) => {
                 newest.iter().for_each(|newest| self.node.log.hold.archived(id, newest.archived));
                 duty.on_newest(now, newest);
-                if step != Next::Ask {
+                if step != ArchiveStep::ReadList {
                     self.report().set_failing(Some(id), now, None);
                     if self.trouble.end() {
                         tracing::info!("archiving resumed");
@@ -331,10 +345,10 @@ impl Keeper {
     }
 
     /// Returns a segment's next step and the newest list that it knows, or `None` if the segment cannot archive now.
-    fn next(&self, id: SegmentId) -> Option<(Next, Option<Known>)> {
+    fn next(&self, id: SegmentId) -> Option<(ArchiveStep, Option<ListSummary>)> {
         let now = self.now();
         let mut duties = self.duties.borrow_mut();
-        let duty = duties.entry(id).or_insert_with(|| Duty::new(self.node.identity.node));
+        let duty = duties.entry(id).or_insert_with(|| ArchiveSchedule::new(self.node.identity.node));
         let backlog = self.backlog(id, duty)?;
         let next = duty.next(now, &backlog);
         if let Some(known) = duty.known() {
@@ -343,13 +357,13 @@ impl Keeper {
         // Segments other than the keeper rarely read the list, so they do not know the real backlog.
         let is_responsible = duty.is_keeper() || duty.known().is_none();
         self.report().set_unarchived(id, duty.unarchived_since().filter(|_| is_responsible));
-        if next == Next::Rest && !duty.is_failing() {
+        if next == ArchiveStep::Idle && !duty.is_failing() {
             self.report().set_failing(Some(id), now, None);
         }
         if !is_responsible {
             self.report().set_damaged(id, now, None);
             if backlog.bytes == 0 {
-                self.node.log.hold.served(id);
+                self.node.log.hold.clear_request(id);
             } else if let Some(peers) = self.peers.as_ref().filter(|_| backlog.is_wanted) {
                 peers.refresh();
             }
@@ -357,16 +371,17 @@ impl Keeper {
         Some((next, duty.known()))
     }
 
-    fn backlog(&self, id: SegmentId, duty: &Duty) -> Option<Backlog> {
+    fn backlog(&self, id: SegmentId, duty: &ArchiveSchedule) -> Option<Backlog> {
         let store = self.node.store();
         let segment = &store.segments().get(&id)?.segment;
         let log_start = segment.chain().log_start();
         let after = duty.known().map_or(log_start, |known| known.archived);
-        let is_whole = segment.is_cleared() && segment.copying().is_none() && safe(segment) >= after;
+        let is_whole =
+            segment.is_cleared() && segment.copying().is_none() && archivable_lsn(segment) >= after;
         if !segment.kind().is_full() || !is_whole {
             return None;
         }
-        let (enough, mut bytes) = (if duty.is_keeper() { RUN_BYTES } else { LITTLE_BYTES }, 0);
+        let (enough, mut bytes) = (if duty.is_keeper() { RUN_BYTES } else { SMALL_BACKLOG_BYTES }, 0);
         for batch in archivable(segment, after) {
             bytes += u64::from(batch.len);
             if bytes >= enough {
@@ -374,31 +389,44 @@ impl Keeper {
             }
         }
         let first = self.node.log.hot.borrow().first_file();
-        let is_pressed = self.node.log.hold.is_pressed(first, &self.node.context.options);
+        let is_pressed = self.node.log.hold.holds_much_log(first, &self.node.context.options);
         let is_wanted = self.node.log.hold.is_wanted(id);
         let known = self.peers.as_ref().zip(duty.known());
         let is_keeper_gone = known.is_some_and(|(peers, known)| peers.is_gone(id, known.keeper));
-        Some(Backlog { log_start, bytes, end: safe(segment), is_keeper_gone, is_pressed, is_wanted })
+        Some(Backlog {
+            log_start,
+            bytes,
+            end: archivable_lsn(segment),
+            is_keeper_gone,
+            holds_much_log: is_pressed,
+            is_wanted,
+        })
     }
 
     /// Archives the next run. Returns `None` if another node has become the keeper.
-    async fn archive(&self, id: SegmentId, known: Option<Known>) -> Result<Option<Known>, HistoryError> {
+    async fn archive(
+        &self,
+        id: SegmentId,
+        known: Option<ListSummary>,
+    ) -> Result<Option<ListSummary>, HistoryError> {
         let mut known = known.ok_or(HistoryError::Superseded)?;
         // The client that waits for this run will also rely on the earlier runs, so audit them first.
         if self.audit_due.get().is_some() && self.node.log.hold.is_wanted(id) {
             let Some(audited) = self.audit(id, &mut 0).await? else { return Ok(None) };
             known = audited;
         }
-        self.clerk.ask(move |desk| Box::pin(async move { desk.admit(id.volume).await })).await?;
+        self.clerk
+            .run_job(move |desk| Box::pin(async move { desk.ensure_encryption(id.volume).await }))
+            .await?;
         let log = self.read_log(id, known.archived, Lsn::MAX).await?;
         let log_bytes = log.bytes();
-        let busy = self.clerk.ask(move |desk| Box::pin(async move { desk.begin(id, &log) })).await?;
+        let busy = self.clerk.run_job(move |desk| Box::pin(async move { desk.begin(id, &log) })).await?;
         self.add_images(id, &busy, false).await?;
         let swept = self.sweep(id, &known, log_bytes).await?;
         if log_bytes == 0 && swept.is_none() {
             return Err(HistoryError::Stuck);
         }
-        let finish = self.clerk.ask(move |desk| Box::pin(async move { desk.finish(id, swept).await }));
+        let finish = self.clerk.run_job(move |desk| Box::pin(async move { desk.finish(id, swept).await }));
         let (made, bytes) = finish.await?;
         METRICS.archive_written.inc_by(bytes);
         let Some(made) = made else { return Ok(None) };
@@ -406,23 +434,27 @@ impl Keeper {
         // Record the progress now, even if the remaining steps fail.
         self.node.log.hold.archived(id, made.archived);
         if log_bytes < RUN_BYTES {
-            self.node.log.hold.served(id);
+            self.node.log.hold.clear_request(id);
         }
         if id.pg == PgId(0) {
-            self.clerk.ask(move |desk| Box::pin(async move { desk.follow(id).await })).await?;
+            self.clerk
+                .run_job(move |desk| Box::pin(async move { desk.follow_volume_chain(id).await }))
+                .await?;
         }
-        self.clerk.ask(move |desk| Box::pin(async move { desk.tend(id, is_hurried).await })).await
+        self.clerk
+            .run_job(move |desk| Box::pin(async move { desk.run_maintenance(id, is_hurried).await }))
+            .await
     }
 }
 
 /// Returns the LSN up to which the segment's log is complete and can no longer be voided.
-fn safe(segment: &Segment) -> Lsn {
+fn archivable_lsn(segment: &Segment) -> Lsn {
     segment.vdl().min(segment.scl())
 }
 
 /// The batches above `after` that may be archived, in order and without a hole.
 fn archivable(segment: &Segment, after: Lsn) -> impl Iterator<Item = &StoredBatch> {
-    let safe = safe(segment);
+    let safe = archivable_lsn(segment);
     segment.chain().above(after).take_while(move |batch| batch.last <= safe)
 }
 

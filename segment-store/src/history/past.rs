@@ -10,9 +10,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_history::archive::{Archive, LocalFuture};
-use sextant_history::list::{ABOUT_FORMAT, About, DocumentError, List, newest};
+use sextant_history::list::{ABOUT_FORMAT, DocumentError, List, VolumeDescription, newest};
 use sextant_history::name::{Group, volume_folder};
-use sextant_history::retention::{Needs, expire_holds, marks};
+use sextant_history::retention::{RetentionPolicy, expire_holds, marks};
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo, renamed_at_ms};
 use sextant_redo::{Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
@@ -25,7 +25,7 @@ const GRACE_S: u64 = 3600;
 pub(crate) type IsEncrypted = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Result<bool, MetaError>>>;
 
 /// Returns an encryption lookup that queries the metadata service.
-pub(crate) fn asker(meta: MetaClient) -> IsEncrypted {
+pub(crate) fn encryption_lookup(meta: MetaClient) -> IsEncrypted {
     Box::new(move |volume| {
         let meta = meta.clone();
         Box::pin(async move { Ok(meta.cluster().await?.encryption.volumes.contains(&volume)) })
@@ -35,14 +35,14 @@ pub(crate) fn asker(meta: MetaClient) -> IsEncrypted {
 /// A volume's current description and epoch.
 #[derive(Debug, Clone)]
 pub(crate) struct Described {
-    pub(crate) about: About,
+    pub(crate) about: VolumeDescription,
     pub(crate) epoch: VolumeEpoch,
     /// When the volume took its name from another volume (Unix time in microseconds), if known.
     pub(crate) renamed_at: Option<u64>,
 }
 
-impl From<About> for Described {
-    fn from(about: About) -> Described {
+impl From<VolumeDescription> for Described {
+    fn from(about: VolumeDescription) -> Described {
         Described { about, epoch: VolumeEpoch(0), renamed_at: None }
     }
 }
@@ -69,7 +69,8 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
                 }
             };
             renamed.borrow_mut().insert(volume, (epoch, renamed_at));
-            let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h, origin };
+            let about =
+                VolumeDescription { format: ABOUT_FORMAT, name, geometry, segments, window_h, origin };
             Some(Described { about, epoch, renamed_at })
         })
     })
@@ -88,14 +89,16 @@ pub(crate) async fn adopt_branches(meta: MetaClient, encrypts: bool) {
 
 /// Returns what must be retained of the volume that `group` belongs to, or `None` while the archive does not specify a retention
 /// window. `list` is the group's newest list, and `now` is Unix time in seconds.
-pub(crate) async fn needs(
+pub(crate) async fn retention_needs(
     archive: &dyn Archive,
     group: Group,
     list: &List,
     now: u64,
-) -> Result<Option<Needs>, DocumentError> {
+) -> Result<Option<RetentionPolicy>, DocumentError> {
     let Group { cluster, segment: SegmentId { volume, pg } } = group;
-    let Some(about) = newest::<About>(archive, &(cluster, volume)).await? else { return Ok(None) };
+    let Some(about) = newest::<VolumeDescription>(archive, &(cluster, volume)).await? else {
+        return Ok(None);
+    };
     let oldest = now.saturating_sub(u64::from(about.document.window_h) * 3600 + GRACE_S);
     let floor = if pg == PgId(0) {
         floor(list, oldest)
@@ -108,7 +111,7 @@ pub(crate) async fn needs(
     if pg == PgId(0) {
         expire_holds(archive, (cluster, volume), &folder, now).await?;
     }
-    Ok(Some(Needs { floor, points: marks(&folder) }))
+    Ok(Some(RetentionPolicy { floor, points: marks(&folder) }))
 }
 
 /// For a group that has lost its log up to `lost`, returns the highest LSN up to which it is known to have no records beyond those
@@ -122,7 +125,10 @@ pub(crate) async fn idle_until(
     (list, lost): (&List, Lsn),
     now: u64,
 ) -> Result<Option<Lsn>, DocumentError> {
-    let Some(Needs { floor, mut points }) = needs(archive, group, list, now).await? else { return Ok(None) };
+    let Some(RetentionPolicy { floor, mut points }) = retention_needs(archive, group, list, now).await?
+    else {
+        return Ok(None);
+    };
     // When a point was marked, all groups were archived up to it. The volume's chain can prove a later point, unless it was
     // resumed after a gap.
     let followed = async {

@@ -5,18 +5,18 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use sextant_history::archive::{Archive, ArchiveKey, EncryptedArchive, Fault, MemoryArchive, StoredArchive};
-use sextant_history::list::{ABOUT_FORMAT, About, List, Newest, newest, publish};
+use sextant_history::list::{ABOUT_FORMAT, List, Newest, VolumeDescription, newest, publish};
 use sextant_history::name::Group;
-use sextant_history::page::{Beginning, GroupHistory, PastPage};
+use sextant_history::page::{GroupHistory, LogOrigin, PastPage};
 use sextant_history::retention;
 use sextant_history::survey::{refused_by, verify};
 use sextant_history::volume::VolumeHistory;
 use sextant_redo::{Geometry, Lsn, NodeId, PageId, PgId, SegmentId, Segments};
 
-use super::clerk::Clerk;
-use super::desk::{Desk, RunLog};
+use super::clerk::ArchiveWorker;
+use super::desk::{ArchiveWriter, RunLog};
 use super::identity::Identity;
-use super::{Keeper, Keeping, Options, keep};
+use super::{Archiver, ArchiverSetup, Options, start_archiver};
 use crate::NodeError;
 use crate::disk::Flush;
 use crate::disk::memory::MemoryDisk;
@@ -53,37 +53,45 @@ impl Copies {
 
     /// Starts archiving on a node.
     fn keep(&self, node: &Rc<Node>) {
-        let keeping = Keeping {
+        let keeping = ArchiverSetup {
             archive: self.archive.clone(),
             clock: Box::new(|| 0),
             random: node.identity.node.0,
             hold_bytes: 1 << 30,
             describe: Box::new(|_| None),
         };
-        keep(node, keeping);
+        start_archiver(node, keeping);
     }
 
     /// Starts archiving an encrypted volume on a node with these keys.
     fn keep_encrypted(&self, node: &Rc<Node>, keys: &[u8]) {
         let archive: Rc<dyn Archive> = Rc::new(with_keys(&self.archive, keys));
         let of = (IDENTITY.cluster, node.identity.node);
-        let desk = Desk::new(of, Box::new(move || Ok(archive.clone())), Box::new(|| 0), node.identity.node.0);
-        let desk = desk.asking(Box::new(|_| Box::pin(std::future::ready(Ok(true)))));
-        let clerk = Clerk::beside(&*node.context.host, Rc::new(desk));
-        Keeper::start(node, clerk, Options::holding(1 << 30));
+        let desk = ArchiveWriter::new(
+            of,
+            Box::new(move || Ok(archive.clone())),
+            Box::new(|| 0),
+            node.identity.node.0,
+        );
+        let desk = desk.with_encryption_lookup(Box::new(|_| Box::pin(std::future::ready(Ok(true)))));
+        let clerk = ArchiveWorker::start_on_node_thread(&*node.context.host, Rc::new(desk));
+        Archiver::start(node, clerk, Options::holding(1 << 30));
     }
 
     /// Starts archiving with marker checks and audits, as in production.
     fn keep_audited(&self, node: &Rc<Node>) {
         let archive: Rc<dyn Archive> = self.archive.clone();
-        let desk = Desk::new(
+        let desk = ArchiveWriter::new(
             (IDENTITY.cluster, node.identity.node),
             Box::new(move || Ok(archive.clone())),
             Box::new(|| 100),
             1,
         );
-        let clerk = Clerk::beside(&*node.context.host, Rc::new(desk.identifying(Identity::default())));
-        Keeper::start(node, clerk, Options { audits: true, ..Options::holding(1 << 30) });
+        let clerk = ArchiveWorker::start_on_node_thread(
+            &*node.context.host,
+            Rc::new(desk.with_identity(Identity::default())),
+        );
+        Archiver::start(node, clerk, Options { audits: true, ..Options::holding(1 << 30) });
     }
 
     /// Waits until every page can again be restored as of the durable LSN, and returns the list.
@@ -133,7 +141,7 @@ impl Copies {
 
     /// Rebuilds all pages as of `point` from the archive alone, and compares them with the writer's model.
     async fn check(&self, list: List, point: Lsn) {
-        let history = GroupHistory::new(&*self.archive, GROUP, list, Beginning::Empty);
+        let history = GroupHistory::new(&*self.archive, GROUP, list, LogOrigin::Empty);
         for page in 0..PAGES + 2 {
             let found = history.page(PageId(page), point, point).await.expect("it can be had");
             let PastPage::Whole(found) = found else { panic!("page {page} has no origin") };
@@ -143,12 +151,18 @@ impl Copies {
 }
 
 /// Returns an archive writer that can describe the volume.
-fn desk_of(archive: &Rc<MemoryArchive>) -> Desk {
+fn desk_of(archive: &Rc<MemoryArchive>) -> ArchiveWriter {
     let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, Segments::Full);
-    let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h: 24, origin: None };
+    let about =
+        VolumeDescription { format: ABOUT_FORMAT, name, geometry, segments, window_h: 24, origin: None };
     let opened: Rc<dyn Archive> = archive.clone();
-    let desk = Desk::new((GROUP.cluster, NodeId(1)), Box::new(move || Ok(opened.clone())), Box::new(|| 0), 1);
-    desk.describing(Box::new(move |_| Box::pin(std::future::ready(Some(about.clone().into())))))
+    let desk = ArchiveWriter::new(
+        (GROUP.cluster, NodeId(1)),
+        Box::new(move || Ok(opened.clone())),
+        Box::new(|| 0),
+        1,
+    );
+    desk.with_describer(Box::new(move |_| Box::pin(std::future::ready(Some(about.clone().into())))))
 }
 
 /// The archive as a process with these keys sees it.
@@ -226,7 +240,7 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
         let silent = List { whole: None, ..document };
         assert_eq!(publish(&*archive, &group, number + 1, &silent).await, Ok(true));
         desk.newest(segment).await.expect("read");
-        desk.follow(segment).await.expect("followed");
+        desk.follow_volume_chain(segment).await.expect("followed");
         assert_eq!(listed().await.document.whole, Some(writer.last));
     });
 }
@@ -245,7 +259,7 @@ fn a_gap_in_a_group_that_is_seldom_written_takes_no_point_from_before() {
             desk.finish(first, None).await.expect("stored");
             points.push(writer.last);
         }
-        desk.follow(first).await.expect("described");
+        desk.follow_volume_chain(first).await.expect("described");
         let can_be_had = async || {
             let history = VolumeHistory::open(&*archive, of).await.expect("it is there");
             points.iter().map(|point| history.check(*point).is_ok()).collect::<Vec<_>>()
@@ -324,9 +338,9 @@ fn a_folder_is_written_by_a_thread_of_its_own() {
         let folder = tempfile::tempdir().expect("a folder");
         let address = folder.path().to_str().expect("UTF-8").to_owned();
         let of = (IDENTITY.cluster, copies.nodes[0].identity.node);
-        let desk = move || Desk::new(of, super::opener(address), Box::new(super::unix_time), 7);
-        let clerk = Clerk::start(desk).expect("a thread");
-        Keeper::start(&copies.nodes[0], clerk, Options::holding(1 << 30));
+        let desk = move || ArchiveWriter::new(of, super::opener(address), Box::new(super::unix_time), 7);
+        let clerk = ArchiveWorker::start(desk).expect("a thread");
+        Archiver::start(&copies.nodes[0], clerk, Options::holding(1 << 30));
         let archive = StoredArchive::folder(folder.path()).expect("a folder");
         let deadline = Instant::now() + Duration::from_secs(30);
         let list = loop {

@@ -159,7 +159,11 @@ impl NodeLog {
 
     /// Reads from the start of `first` to the end of `last`, which lie in one file in this order, as a background read,
     /// unchecked. `None` when the disk fails.
-    pub(crate) async fn read_stretch(&self, first: &PendingRecord, last: &PendingRecord) -> Option<Bytes> {
+    pub(crate) async fn read_span_in_background(
+        &self,
+        first: &PendingRecord,
+        last: &PendingRecord,
+    ) -> Option<Bytes> {
         let first = first.at();
         let start = align_down(u64::from(first.offset())) as u32;
         let (head, end) = ((first.offset() - start) as usize, last.at().offset() + last.len);

@@ -7,7 +7,7 @@ use sextant_redo::wire::SegmentError;
 use sextant_redo::{PAGE_SIZE, PageId, SegmentId};
 
 use crate::NodeError;
-use crate::core::{BlockBytes, BlockOut, Looked, MapBlock, PageBase, PagePlan, Slot, Store, WrongBlock};
+use crate::core::{BlockBytes, BlockOut, MapBlock, MapLookup, PageBase, PagePlan, Slot, Store, WrongBlock};
 use crate::disk::{AlignedBuf, Disk, FileId, LocalFuture, join_all};
 use crate::metrics::METRICS;
 use crate::recovery::RecoveryError;
@@ -20,7 +20,7 @@ const AT_ONCE: usize = 128;
 
 /// One slot-sized piece of the checkpoint's list of pending records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Piece {
+pub(crate) struct PendingListPiece {
     pub(crate) slot: Slot,
     pub(crate) crc: u32,
 }
@@ -79,7 +79,7 @@ impl NodePages {
             let segments = self.segments.borrow();
             segments.segments().get(&segment).map(|slot| slot.pages.map().get(page))
         };
-        if let Some(Looked::InBlock(block)) = looked {
+        if let Some(MapLookup::InBlock(block)) = looked {
             let bytes = self.read_block(block).await?;
             self.cache_block(segment, block, bytes);
         }
@@ -101,7 +101,7 @@ impl NodePages {
                     self.release([base.slot]);
                     return Ok(());
                 };
-                if let Looked::Known(Some(known)) = slot.pages.map().get(page)
+                if let MapLookup::Known(Some(known)) = slot.pages.map().get(page)
                     && known.lsn > base.lsn
                 {
                     self.release([base.slot]);
@@ -182,16 +182,16 @@ impl NodePages {
     }
 
     /// Writes a list of pending records across as many slots as needed. Returns `None` if the disk is full.
-    pub(super) async fn write_list(&self, list: &[u8]) -> Result<Option<Vec<Piece>>, NodeError> {
+    pub(super) async fn write_list(&self, list: &[u8]) -> Result<Option<Vec<PendingListPiece>>, NodeError> {
         let mut pieces = Vec::new();
         let parts: Vec<&[u8]> = list.chunks(PAGE_SIZE).collect();
         for parts in parts.chunks(AT_ONCE) {
             let Some(slots) = self.write_slots(parts).await? else {
-                self.release(pieces.into_iter().map(|piece: Piece| piece.slot));
+                self.release(pieces.into_iter().map(|piece: PendingListPiece| piece.slot));
                 return Ok(None);
             };
             let checksums = parts.iter().map(|part| crc32c::crc32c(part));
-            pieces.extend(slots.into_iter().zip(checksums).map(|(slot, crc)| Piece { slot, crc }));
+            pieces.extend(slots.into_iter().zip(checksums).map(|(slot, crc)| PendingListPiece { slot, crc }));
         }
         Ok(Some(pieces))
     }
@@ -222,7 +222,7 @@ impl NodePages {
 pub(crate) async fn read_list(
     disk: &dyn Disk,
     file: Option<FileId>,
-    pieces: &[Piece],
+    pieces: &[PendingListPiece],
     len: u64,
 ) -> Result<Vec<u8>, RecoveryError> {
     let mut list = Vec::with_capacity(pieces.len() * PAGE_SIZE);

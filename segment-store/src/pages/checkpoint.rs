@@ -39,7 +39,7 @@ use crate::core::{Copying, Coverage, LogAddress, MapBlock, PageIndex, SegmentPar
 use crate::log::{LogIdentity, LogPosition};
 use crate::recovery::{LogStart, RecoveryError};
 
-use super::blocks::Piece;
+use super::blocks::PendingListPiece;
 
 /// The checkpoint's file name.
 pub(crate) const CHECKPOINT_FILE: &str = "checkpoint.sxc";
@@ -56,7 +56,7 @@ pub(crate) struct PendingList {
     /// The list covers the log before this position. Later log must be replayed.
     pub(crate) from: LogPosition,
     /// The list's pieces in order. The last is padded with zeros.
-    pub(crate) pieces: Vec<Piece>,
+    pub(crate) pieces: Vec<PendingListPiece>,
     /// The list's length in bytes. Zero means that nothing was pending.
     pub(crate) bytes: u64,
 }
@@ -187,7 +187,7 @@ fn decode_body(body: &[u8], store: &mut Store) -> Result<CheckpointHead, DecodeE
     let scan = LogPosition { file: scan_file, offset: r.u64()?, sequence: r.u64()? };
     let (bytes, pieces) = (r.u64()?, r.u32()?);
     let sequences = (0..files).map(|_| r.u64()).collect::<Result<_, _>>()?;
-    let piece = |_| Ok(Piece { slot: Slot(r.u32()?), crc: r.u32()? });
+    let piece = |_| Ok(PendingListPiece { slot: Slot(r.u32()?), crc: r.u32()? });
     let pieces = (0..pieces).map(piece).collect::<Result<_, DecodeError>>()?;
     for _ in 0..segments {
         let id = SegmentId { volume: VolumeId(r.u64()?), pg: PgId(r.u32()?) };

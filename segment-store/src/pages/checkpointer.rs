@@ -19,9 +19,9 @@ use crate::metrics::METRICS;
 use crate::node::Segments;
 use crate::recovery::LogStart;
 
-use super::blocks::Piece;
+use super::blocks::PendingListPiece;
 use super::checkpoint::{self, CHECKPOINT_FILE, CheckpointHead, PendingList};
-use super::node_pages::{Freed, NodePages};
+use super::node_pages::{NodePages, RetiredSpace};
 
 /// Startup may replay 1/`SCAN_SHARE` of the log budget that the list does not cover.
 const SCAN_SHARE: u64 = 16;
@@ -178,7 +178,7 @@ impl Checkpointer {
             let list = PendingList { from, pieces, bytes: bytes.len() as u64 };
             let before = self.list.replace(Some(SavedList { list, cuts }));
             let pieces = before.into_iter().flat_map(|saved| saved.list.pieces);
-            self.pages.store.borrow_mut().supersede(pieces.map(|piece: Piece| piece.slot));
+            self.pages.store.borrow_mut().supersede(pieces.map(|piece: PendingListPiece| piece.slot));
             return Ok(true);
         }
     }
@@ -236,7 +236,7 @@ impl Checkpointer {
         let floor = LogAddress::new(first, 0);
         self.segments.borrow_mut().forget_below(floor);
         let log_files = self.log.hot.borrow_mut().free_below(first);
-        self.pages.pins.retire(Freed { slots: superseded, log_files });
+        self.pages.pins.retire(RetiredSpace { slots: superseded, log_files });
         Ok(true)
     }
 

@@ -95,9 +95,9 @@ impl Materializer {
         let needed = self.segments.borrow().oldest_file_needed().unwrap_or(active);
         let free_to = free_to.min(needed);
         if free_to <= first || !self.checkpointer.write(free_to).await? {
-            hold.look_again();
+            hold.mark_changed();
         }
-        hold.count(&self.segments.borrow());
+        hold.recount_batches(&self.segments.borrow());
         Ok(())
     }
 

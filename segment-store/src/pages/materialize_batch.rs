@@ -12,7 +12,7 @@ use bytes::Bytes;
 use sextant_redo::{PageId, PgId, SegmentId, VolumeId};
 
 use crate::NodeError;
-use crate::core::{PendingRecord, SegmentSlot, up_to};
+use crate::core::{PendingRecord, SegmentSlot, records_up_to};
 use crate::disk::{LocalFuture, join_all};
 use crate::host;
 use crate::log::LogCache;
@@ -97,7 +97,7 @@ fn scan_pages<'a>(
     let cap = slot.segment.materialize_cap();
     for (looked_at, (page, chain)) in slot.pages.pending_from(start).enumerate() {
         let at = (*segment, page);
-        let ready = up_to(chain, cap);
+        let ready = records_up_to(chain, cap);
         if looked_at == PAGES_A_STEP {
             return Some(at);
         }
@@ -199,7 +199,7 @@ impl Materializer {
     ) -> Result<(), NodeError> {
         let (records, pages) = (std::mem::take(&mut batch.records), batch.pages.len());
         let sort = move || sort_by_address(records, pages);
-        let (records, mut builders) = host::aside(&*self.context.host, sort).await;
+        let (records, mut builders) = host::run_on_worker(&*self.context.host, sort).await;
         let oldest = self.log.cache.borrow().oldest().unwrap_or_default();
         let (on_disk, in_memory) = records.split_at(records.partition_point(|of| of.record.batch < oldest));
         for some in in_memory.chunks(RECORDS_A_STEP) {
@@ -226,7 +226,7 @@ impl Materializer {
     }
 
     async fn read_stretch(&self, records: &[PageRecord]) -> Option<Bytes> {
-        self.log.read_stretch(&records.first()?.record, &records.last()?.record).await
+        self.log.read_span_in_background(&records.first()?.record, &records.last()?.record).await
     }
 }
 

@@ -26,7 +26,7 @@ const FULL_RETRY: Duration = Duration::from_secs(5);
 
 /// Slots and log files that the newest checkpoint no longer refers to.
 #[derive(Debug)]
-pub(crate) struct Freed {
+pub(crate) struct RetiredSpace {
     pub(super) slots: Vec<Slot>,
     pub(super) log_files: Vec<(u32, FileId)>,
 }
@@ -38,7 +38,7 @@ pub(crate) struct NodePages {
     pub(crate) log: Rc<NodeLog>,
     pub(crate) store: RefCell<PageStore>,
     /// Readers take a pin before they look up slots or log addresses.
-    pub(crate) pins: Pins<Freed>,
+    pub(crate) pins: Pins<RetiredSpace>,
     /// Ensures that only one task at a time grows the file.
     growing: Mutex<()>,
     full_until: Cell<Option<Duration>>,
@@ -79,7 +79,7 @@ impl NodePages {
     /// For how long the device has had no space for images or checkpoints.
     pub(crate) fn device_full_for(&self) -> Option<Duration> {
         let now = self.context.host.now();
-        self.no_space_for_images.lasts(now).max(self.no_space_for_checkpoint.lasts(now))
+        self.no_space_for_images.duration(now).max(self.no_space_for_checkpoint.duration(now))
     }
 
     /// Records that the disk had no space for `what`, and suspends work that needs space for a while.

@@ -20,15 +20,15 @@ use super::node_pages::NodePages;
 use super::page_buf::PageBuf;
 use super::record_readback::PageRecords;
 use super::records::Records;
-use super::replay::{self, Base, Unmade};
+use super::replay::{self, Base, ReplayError};
 use super::store;
 
 /// A client read with at least this many records is built on the worker thread. Fewer records are applied sooner inline, because
 /// the worker may have a backlog.
-pub(super) const ASIDE: usize = 64;
+pub(super) const WORKER_MIN_RECORDS: usize = 64;
 /// The worker thread threshold for background images. It is lower, to keep this thread free for clients, but a handover costs as
 /// much as applying several records.
-const ASIDE_IMAGE: usize = 16;
+const WORKER_MIN_RECORDS_BACKGROUND: usize = 16;
 /// The maximum number of concurrent disk reads for one request.
 pub(super) const READS_AT_ONCE: usize = 32;
 
@@ -63,14 +63,14 @@ impl PageReader {
         segment: SegmentId,
         plan: &PagePlan,
     ) -> Option<Result<PageBuf, SegmentError>> {
-        if plan.base.is_some() || plan.block.is_some() || plan.records.len() >= ASIDE {
+        if plan.base.is_some() || plan.block.is_some() || plan.records.len() >= WORKER_MIN_RECORDS {
             return None;
         }
         let records = self.records_in_memory(segment, plan);
         match replay::replay_page(plan, Base::Zero(PageBuf::zero()), &records) {
             Ok(page) => Some(Ok(page)),
-            Err(Unmade::Damaged(error)) => Some(Err(error)),
-            Err(Unmade::Records(_)) => None,
+            Err(ReplayError::Damaged(error)) => Some(Err(error)),
+            Err(ReplayError::Records(_)) => None,
         }
     }
 
@@ -81,7 +81,7 @@ impl PageReader {
         segment: SegmentId,
         plan: PagePlan,
     ) -> (Result<PageBuf, SegmentError>, &'static str) {
-        self.build(segment, plan, ASIDE).await
+        self.build(segment, plan, WORKER_MIN_RECORDS).await
     }
 
     /// Builds the page for background materialization.
@@ -90,7 +90,7 @@ impl PageReader {
         segment: SegmentId,
         plan: PagePlan,
     ) -> Result<PageBuf, SegmentError> {
-        self.build(segment, plan, ASIDE_IMAGE).await.0
+        self.build(segment, plan, WORKER_MIN_RECORDS_BACKGROUND).await.0
     }
 
     /// Builds the page, on the worker thread if it has `aside` records or more.
@@ -104,11 +104,11 @@ impl PageReader {
             return (Err(error), "page_store");
         }
         let records = self.records_in_memory(segment, &plan);
-        self.build_of(plan, (records, "memory"), aside).await
+        self.build_with_records(plan, (records, "memory"), aside).await
     }
 
     /// Builds a page from a resolved plan, given the records that are already in memory and the name of their source.
-    pub(super) async fn build_of(
+    pub(super) async fn build_with_records(
         &self,
         plan: PagePlan,
         (mut records, mut source): (Records, &'static str),
@@ -159,8 +159,8 @@ impl PageReader {
         let (replayed, plan, mut records) = self.replay_once(parts, aside).await;
         let base = match replayed {
             Ok(page) => return Ok(page),
-            Err(Unmade::Damaged(error)) => return Err(error),
-            Err(Unmade::Records(base)) => base,
+            Err(ReplayError::Damaged(error)) => return Err(error),
+            Err(ReplayError::Records(base)) => base,
         };
         for n in records.wrong(&plan.records) {
             let record = &plan.records[n];
@@ -168,8 +168,8 @@ impl PageReader {
         }
         match replay::replay_page(&plan, base, &records) {
             Ok(page) => Ok(page),
-            Err(Unmade::Damaged(error)) => Err(error),
-            Err(Unmade::Records(_)) => {
+            Err(ReplayError::Damaged(error)) => Err(error),
+            Err(ReplayError::Records(_)) => {
                 let what =
                     format!("page {}: a record that was just read is no longer what it was", plan.page);
                 Err(SegmentError::Damaged { what })
@@ -183,8 +183,8 @@ impl PageReader {
         &self,
         (plan, base, records): Parts,
         aside: bool,
-    ) -> (Result<PageBuf, Unmade>, PagePlan, Records) {
+    ) -> (Result<PageBuf, ReplayError>, PagePlan, Records) {
         let replay = move || (replay::replay_page(&plan, base, &records), plan, records);
-        if aside { host::aside(&*self.context.host, replay).await } else { replay() }
+        if aside { host::run_on_worker(&*self.context.host, replay).await } else { replay() }
     }
 }

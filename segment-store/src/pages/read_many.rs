@@ -12,7 +12,7 @@ use crate::core::{PageBase, PagePlan, PendingRecord};
 use crate::disk::{LocalFuture, join_all};
 use crate::log;
 
-use super::read::{ASIDE, PageReader, READS_AT_ONCE};
+use super::read::{PageReader, READS_AT_ONCE, WORKER_MIN_RECORDS};
 use super::records::Records;
 use super::store;
 
@@ -21,7 +21,7 @@ use super::store;
 const RUN_PAGES: usize = 16;
 
 /// The result for one page, and the name of the slowest source used.
-pub(crate) type Built = (Result<PageResult, SegmentError>, &'static str);
+pub(crate) type PageOutcome = (Result<PageResult, SegmentError>, &'static str);
 
 /// An image in the page store, and the index of its plan.
 type Stored = (PageBase, usize);
@@ -35,7 +35,7 @@ fn runs(stored: &mut [Stored]) -> Vec<&[Stored]> {
 
 impl PageReader {
     /// Builds the pages in plan order, with their checksums set. The caller must hold a pin taken before the plans were made.
-    pub(crate) async fn build_pages(&self, segment: SegmentId, mut plans: Vec<PagePlan>) -> Vec<Built> {
+    pub(crate) async fn build_pages(&self, segment: SegmentId, mut plans: Vec<PagePlan>) -> Vec<PageOutcome> {
         self.pages.resolve_plans(segment, &mut plans).await;
         let mut built = self.read_images(&plans).await;
         let left: Vec<_> = plans.into_iter().enumerate().filter(|(n, _)| built[*n].is_none()).collect();
@@ -43,7 +43,7 @@ impl PageReader {
         let singly = left.into_iter().zip(records).map(|((n, plan), records)| -> LocalFuture<'_, _> {
             Box::pin(async move {
                 match plan.block {
-                    None => (n, self.build_of(plan, records, ASIDE).await),
+                    None => (n, self.build_with_records(plan, records, WORKER_MIN_RECORDS).await),
                     Some(_) => (n, self.build_page(segment, plan).await),
                 }
             })
@@ -85,8 +85,8 @@ impl PageReader {
 
     /// Returns the pages that need no replay: zero pages, and images without pending records. The pages of a failed read are left
     /// as `None`, since the failure does not identify a bad page.
-    async fn read_images(&self, plans: &[PagePlan]) -> Vec<Option<Built>> {
-        let mut built: Vec<Option<Built>> = Vec::with_capacity(plans.len());
+    async fn read_images(&self, plans: &[PagePlan]) -> Vec<Option<PageOutcome>> {
+        let mut built: Vec<Option<PageOutcome>> = Vec::with_capacity(plans.len());
         let mut stored = Vec::with_capacity(plans.len());
         for (n, plan) in plans.iter().enumerate() {
             let is_whole = plan.block.is_none() && plan.records.is_empty();

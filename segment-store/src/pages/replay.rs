@@ -21,7 +21,7 @@ pub(super) enum Base {
 
 /// Why a page could not be built.
 #[derive(Debug)]
-pub(super) enum Unmade {
+pub(super) enum ReplayError {
     /// A record is missing or fails its checksum, so the caller should reread it from disk. The base is returned unchanged.
     Records(Base),
     /// The page's data is corrupt on this segment.
@@ -29,20 +29,22 @@ pub(super) enum Unmade {
 }
 
 /// Builds the page and sets its checksum.
-pub(super) fn replay_page(plan: &PagePlan, base: Base, records: &Records) -> Result<PageBuf, Unmade> {
+pub(super) fn replay_page(plan: &PagePlan, base: Base, records: &Records) -> Result<PageBuf, ReplayError> {
     // Verify all records before applying any. The second pass then finds them in the CPU cache.
     let mut bytes = Vec::with_capacity(plan.records.len());
     for n in 0..plan.records.len() {
         match records.checked(n, &plan.records) {
             Some(checked) => bytes.push(checked),
-            None => return Err(Unmade::Records(base)),
+            None => return Err(ReplayError::Records(base)),
         }
     }
     let target = match base {
         Base::Zero(page) => page,
-        Base::Image(read, base) => store::verify_image(read, plan.page, base).map_err(Unmade::Damaged)?,
+        Base::Image(read, base) => {
+            store::verify_image(read, plan.page, base).map_err(ReplayError::Damaged)?
+        }
     };
-    apply_records(target, plan, &bytes).map_err(Unmade::Damaged)
+    apply_records(target, plan, &bytes).map_err(ReplayError::Damaged)
 }
 
 fn apply_records(mut target: PageBuf, plan: &PagePlan, records: &[&[u8]]) -> Result<PageBuf, SegmentError> {

@@ -133,7 +133,7 @@ fn the_log_is_used_again_and_nothing_is_lost() {
             highest <= node.context.options.log_files_max(),
             "but only {highest} files were there at once"
         );
-        let made = disk.take_seen().into_iter().filter(makes_log).count();
+        let made = disk.take_trace().into_iter().filter(makes_log).count();
         assert!(
             made <= node.context.options.log_files_max(),
             "and the others were used again, not {made} made"

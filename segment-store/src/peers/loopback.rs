@@ -74,7 +74,10 @@ impl Loopback {
     }
 
     /// Sends the node a request. It is admitted before the returned future is first polled.
-    pub(crate) fn ask(&self, request: Request) -> impl Future<Output = Result<Reply, SegmentError>> + use<> {
+    pub(crate) fn send_request(
+        &self,
+        request: Request,
+    ) -> impl Future<Output = Result<Reply, SegmentError>> + use<> {
         let waiting = Waiting::begin(&self.replies);
         self.admission.on_request(waiting.ticket(), request);
         waiting.answered()

@@ -36,7 +36,7 @@ async fn record(batches: usize, changes: u64) -> Trace {
         scl.push(node.segments.borrow().segments()[&SEGMENT].segment.scl());
     }
     let write = |operation| if let Operation::Write(write) = operation { Some(write) } else { None };
-    let writes: Vec<Write> = disk.take_seen().into_iter().filter_map(write).collect();
+    let writes: Vec<Write> = disk.take_trace().into_iter().filter_map(write).collect();
     assert_eq!(writes.len(), scl.len(), "one write a request");
     let blank = disk.image().into_iter().map(|(name, bytes)| (name, vec![0; bytes.len()])).collect();
     Trace { blank, writes, scl, writer }

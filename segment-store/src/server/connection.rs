@@ -24,22 +24,22 @@ const TURN_BYTES: usize = 64 * 1024;
 const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why serving a connection ended early.
-enum Ended {
+enum CloseReason {
     /// The peer disconnected or the network failed.
     Gone,
     /// The peer violated the protocol.
     Refused(String),
 }
 
-impl From<NetError> for Ended {
+impl From<NetError> for CloseReason {
     fn from(error: NetError) -> Self {
         match error {
-            NetError::Frame(error) => Ended::Refused(error.to_string()),
-            NetError::Stranger { .. } => Ended::Refused(error.to_string()),
+            NetError::Frame(error) => CloseReason::Refused(error.to_string()),
+            NetError::Stranger { .. } => CloseReason::Refused(error.to_string()),
             NetError::Truncated { received } => {
-                Ended::Refused(format!("it closed in the middle of a frame, after {received} bytes"))
+                CloseReason::Refused(format!("it closed in the middle of a frame, after {received} bytes"))
             }
-            _ => Ended::Gone,
+            _ => CloseReason::Gone,
         }
     }
 }
@@ -54,14 +54,14 @@ pub(super) async fn run(node: Rc<Node>, id: u64, stream: TcpStream, peer: Socket
         Ok(stream) => serve(&node, id, stream, hello_until).await,
         Err(error) => Err(error.into()),
     };
-    if let Err(Ended::Refused(why)) = ended {
+    if let Err(CloseReason::Refused(why)) = ended {
         METRICS.error("garbage");
         tracing::warn!(%peer, why, "connection closed: the peer does not keep to the protocol");
     }
     METRICS.connections.dec();
 }
 
-async fn serve(node: &Rc<Node>, id: u64, stream: Stream, hello_until: Instant) -> Result<(), Ended> {
+async fn serve(node: &Rc<Node>, id: u64, stream: Stream, hello_until: Instant) -> Result<(), CloseReason> {
     let (read, write) = stream.into_split();
     let outbox = Rc::new(Outbox::new(write));
     node.connect(id, outbox.clone());
@@ -86,29 +86,29 @@ async fn hello(
     id: u64,
     reader: &mut FrameReader<ReadHalf>,
     until: Instant,
-) -> Result<(), Ended> {
+) -> Result<(), CloseReason> {
     let first = tokio::time::timeout_at(until, reader.next()).await;
     let frame = match first {
-        Ok(frame) => frame?.ok_or(Ended::Gone)?,
-        Err(_) => return Err(Ended::Refused("it sent no Hello in time".into())),
+        Ok(frame) => frame?.ok_or(CloseReason::Gone)?,
+        Err(_) => return Err(CloseReason::Refused("it sent no Hello in time".into())),
     };
     let ticket = Ticket { connection: id, request: frame.request };
     let (ours, cluster) = (node.identity.node, node.identity.cluster);
     let (reply, ended) = match Request::decode(frame.kind, &frame.payload) {
         Ok(Request::Hello { cluster: wanted, .. }) if wanted != cluster => {
             let error = SegmentError::WrongCluster { ours: cluster };
-            (Reply::Error(error), Err(Ended::Refused(format!("it looks for cluster {wanted}"))))
+            (Reply::Error(error), Err(CloseReason::Refused(format!("it looks for cluster {wanted}"))))
         }
         Ok(Request::Hello { node: wanted, .. }) if wanted != ours => {
             let error = SegmentError::WrongNode { ours };
-            (Reply::Error(error), Err(Ended::Refused(format!("it looks for node {wanted}"))))
+            (Reply::Error(error), Err(CloseReason::Refused(format!("it looks for node {wanted}"))))
         }
         Ok(Request::Hello { .. }) => (Reply::Hello { cluster, node: ours }, Ok(())),
         Ok(_) => {
             let what = "Hello comes first on a connection".to_owned();
-            (Reply::Error(SegmentError::BadRequest { what: what.clone() }), Err(Ended::Refused(what)))
+            (Reply::Error(SegmentError::BadRequest { what: what.clone() }), Err(CloseReason::Refused(what)))
         }
-        Err(error) => return Err(Ended::Refused(error.to_string())),
+        Err(error) => return Err(CloseReason::Refused(error.to_string())),
     };
     node.replies.push(ticket, &reply);
     node.send(id);
@@ -120,7 +120,7 @@ async fn requests(
     id: u64,
     outbox: &Outbox,
     reader: &mut FrameReader<ReadHalf>,
-) -> Result<(), Ended> {
+) -> Result<(), CloseReason> {
     let mut taken = 0;
     while let Some(frame) = reader.next().await? {
         taken += frame.payload.len();
@@ -137,20 +137,20 @@ async fn requests(
         }
         outbox.room().await;
         if outbox.is_closed() {
-            return Err(Ended::Gone);
+            return Err(CloseReason::Gone);
         }
     }
     Ok(())
 }
 
-fn handle(node: &Rc<Node>, id: u64, frame: Frame) -> Result<(), Ended> {
+fn handle(node: &Rc<Node>, id: u64, frame: Frame) -> Result<(), CloseReason> {
     let ticket = Ticket { connection: id, request: frame.request };
     let request = match Request::decode(frame.kind, &frame.payload) {
         Ok(request) => request,
         Err(error) => {
             let what = error.to_string();
             node.replies.push(ticket, &Reply::Error(SegmentError::BadRequest { what: what.clone() }));
-            return Err(Ended::Refused(what));
+            return Err(CloseReason::Refused(what));
         }
     };
     METRICS.requests.with_label_values(&[kind(&request)]).inc();

@@ -7,7 +7,7 @@ use sextant_redo::batch::cut_after;
 use sextant_redo::wire::{Reply, SegmentError};
 use sextant_redo::{Batch, Lsn, RecordLinks};
 
-use crate::core::{LogPlan, StoredBatch, Ticket, Wanted};
+use crate::core::{LogPlan, LogReadLimit, StoredBatch, Ticket};
 use crate::log::NodeLog;
 
 use super::ReadServer;
@@ -19,8 +19,8 @@ impl ReadServer {
         let task = self.clone();
         self.host.spawn(Box::pin(async move {
             let reply = match plan.wanted {
-                Wanted::Links(max) => links(&task.log, &plan, max as usize).await,
-                Wanted::Batches(_) => batches(&task.log, &plan).await,
+                LogReadLimit::Links(max) => links(&task.log, &plan, max as usize).await,
+                LogReadLimit::Batches(_) => batches(&task.log, &plan).await,
             };
             let reply = reply.unwrap_or_else(|error| {
                 tracing::error!(%error, "the log cannot be read back");

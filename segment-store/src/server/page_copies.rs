@@ -6,7 +6,7 @@ use bytes::Bytes;
 use sextant_redo::wire::{PageResult, PagesReply, Reply, SegmentError};
 use sextant_redo::{PAGE_SIZE, PageId};
 
-use crate::core::{BLOCK_PAGES, CopyPlan, CopyWanted, Ticket};
+use crate::core::{BLOCK_PAGES, CopyPlan, CopyRequest, Ticket};
 
 use super::ReadServer;
 
@@ -15,7 +15,7 @@ const PAGES_AT_ONCE: usize = 32;
 
 impl ReadServer {
     /// Serves one part of a page copy in a separate task, because the images are read from disk.
-    pub(crate) fn serve_copy(self: &Rc<Self>, ticket: Ticket, wanted: CopyWanted) {
+    pub(crate) fn serve_copy(self: &Rc<Self>, ticket: Ticket, wanted: CopyRequest) {
         let task = self.clone();
         self.host.spawn(Box::pin(async move {
             let reply = task.copy_of(wanted).await.unwrap_or_else(|error| {
@@ -28,7 +28,7 @@ impl ReadServer {
     }
 
     /// Builds the reply with all images of the part, or fails. The peer would treat an omitted page as never written.
-    async fn copy_of(&self, wanted: CopyWanted) -> Result<Reply, SegmentError> {
+    async fn copy_of(&self, wanted: CopyRequest) -> Result<Reply, SegmentError> {
         let stopping = |_| SegmentError::Stopping { what: "the node is being closed".into() };
         let _turn = self.copies.acquire().await.map_err(stopping)?;
         let _pin = self.pages.pins.pin();
@@ -55,7 +55,7 @@ impl ReadServer {
     }
 
     /// Plans one part of a page copy, loading the page map block that it needs.
-    async fn plan_copy(&self, wanted: CopyWanted) -> Result<CopyPlan, SegmentError> {
+    async fn plan_copy(&self, wanted: CopyRequest) -> Result<CopyPlan, SegmentError> {
         loop {
             let planned = self.segments.borrow().plan_copy(wanted)?;
             match planned {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use sextant_node::logging::LONG;
-use sextant_redo::excerpt::{Cutter, Selection};
+use sextant_redo::excerpt::{PageFilter, Selection};
 use sextant_redo::wire::{PageResult, Reply, SegmentError};
 use sextant_redo::{PageId, SegmentId};
 
@@ -14,7 +14,7 @@ use crate::core::{PagePlan, PageWanted, PagesWanted, Ticket};
 use crate::host;
 use crate::metrics::METRICS;
 use crate::pages::page_buf::PageBuf;
-use crate::pages::read_many::Built;
+use crate::pages::read_many::PageOutcome;
 
 use super::ReadServer;
 
@@ -25,7 +25,7 @@ const REPAIR_PATIENCE: Duration = Duration::from_millis(500);
 const CUT_AT_ONCE: usize = 16;
 
 async fn excerpts(pages: &[PageResult], selection: &Selection) -> Vec<Option<Bytes>> {
-    let (mut cutter, mut all) = (Cutter::new(selection), Vec::with_capacity(pages.len()));
+    let (mut cutter, mut all) = (PageFilter::new(selection), Vec::with_capacity(pages.len()));
     for some in pages.chunks(CUT_AT_ONCE) {
         all.extend(some.iter().map(|page| match page {
             PageResult::Image(image) => cutter.cut(image.first_chunk()?).map(Bytes::from),
@@ -78,7 +78,8 @@ impl ReadServer {
             let pages: Vec<PageId> = plans.iter().map(|plan| plan.page).collect();
             let built = task.reader.build_pages(segment, plans).await;
             drop(pin);
-            let of_page = |(page, built): (&PageId, Built)| task.result_of(ticket, (segment, *page), built);
+            let of_page =
+                |(page, built): (&PageId, PageOutcome)| task.result_of(ticket, (segment, *page), built);
             let results = pages.iter().zip(built).map(of_page).collect();
             let reply = match selection {
                 None => Reply::PageResults(results),
@@ -103,7 +104,7 @@ impl ReadServer {
         &self,
         ticket: Ticket,
         (segment, page): (SegmentId, PageId),
-        (result, source): Built,
+        (result, source): PageOutcome,
     ) -> PageResult {
         result.inspect(|_| METRICS.page_reads.with_label_values(&[source]).inc()).unwrap_or_else(|error| {
             let statement = ticket.statement().map(tracing::field::display);

@@ -337,7 +337,7 @@ fn log_of_many_small_batches_is_read_in_few_transfers() {
         let (after, up_to, max_bytes) = (Lsn::ZERO, Lsn::MAX, 1 << 20);
         let all = Request::ReadLog { segment: SEGMENT, epochs: epochs(1), after, up_to, max_bytes };
         let whole = Reply::Log { batches: batches.concat().into(), last: writer.last };
-        let reads = || disk.asked().into_iter().filter(|operation| *operation == "read").count();
+        let reads = || disk.operation_names().into_iter().filter(|operation| *operation == "read").count();
         let before = reads();
         assert_eq!(peer.ask(&all).await, whole);
         assert!((1..=3).contains(&(reads() - before)), "{} reads", reads() - before);

@@ -15,15 +15,15 @@ pub(crate) const PATIENCE: Duration = Duration::from_millis(500);
 /// A segment, as volume and protection group.
 type Segment = (u64, u64);
 /// A copy's log position: volume epoch, then SCL.
-type Place = (u64, u64);
+type CopyPosition = (u64, u64);
 /// For each segment, the position of the most complete copy when the fault ended. Copies with an older epoch are ignored, because
 /// their extra log may have been truncated.
-pub(crate) type Target = BTreeMap<Segment, Place>;
+pub(crate) type Target = BTreeMap<Segment, CopyPosition>;
 
 /// Whether the victims have caught up with `target`, which the first call sets to the best peers' positions. Log that recovery has
 /// truncated since then is not required.
 pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Option<Target>) -> bool {
-    let nodes = ask(cluster).await;
+    let nodes = fetch_positions(cluster).await;
     let mut best = Target::new();
     for (segment, place) in nodes.values().flatten() {
         let known = best.entry(*segment).or_default();
@@ -59,7 +59,7 @@ pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Opti
 }
 
 /// Returns the positions of the copies on every node that responds and is healthy.
-async fn ask(cluster: &Cluster) -> BTreeMap<usize, Target> {
+async fn fetch_positions(cluster: &Cluster) -> BTreeMap<usize, Target> {
     let mut asking = JoinSet::new();
     for node in 0..NODES {
         let address = cluster.node_http(node);

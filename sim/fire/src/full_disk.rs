@@ -14,7 +14,7 @@ use tokio::time::sleep;
 use crate::bank;
 use crate::catch_up::PATIENCE;
 use crate::cluster::SMALL_NODE;
-use crate::storm::Storm;
+use crate::storm::FaultInjector;
 
 /// How long to wait for the node to need a log file that it cannot allocate. If that never happens, the report notes it.
 const REFUSED_LIMIT: Duration = Duration::from_secs(20);
@@ -29,7 +29,7 @@ const PAGES: u64 = 32;
 const REFUSALS: &str = "sextant_segment_errors_total{kind=\"device_full\"}";
 
 /// Fills the disk, and frees the space `lasts` after the node has rejected a log write.
-pub(crate) async fn strike(storm: &mut Storm<'_>, lasts: Duration) -> io::Result<()> {
+pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io::Result<()> {
     let Some(disk) = storm.disk else { return Ok(()) };
     disk.fill()?;
     let refused = refuses(storm).await;
@@ -63,18 +63,18 @@ pub(crate) async fn strike(storm: &mut Storm<'_>, lasts: Duration) -> io::Result
     Ok(())
 }
 
-async fn refusals(storm: &Storm<'_>) -> f64 {
+async fn refusals(storm: &FaultInjector<'_>) -> f64 {
     let http = storm.cluster.node_http(SMALL_NODE);
     http_get::metric(&http, REFUSALS, PATIENCE).await.ok().flatten().unwrap_or(0.0)
 }
 
-async fn is_well(storm: &Storm<'_>) -> bool {
+async fn is_well(storm: &FaultInjector<'_>) -> bool {
     let health = http_get::health(&storm.cluster.node_http(SMALL_NODE), PATIENCE).await;
     health.is_ok_and(|health| health["ok"] == true && health["detail"]["device_full"] == false)
 }
 
 /// Generates log until the node rejects a write. Returns false on timeout.
-async fn refuses(storm: &Storm<'_>) -> bool {
+async fn refuses(storm: &FaultInjector<'_>) -> bool {
     let before = refusals(storm).await;
     let ports = storm.cluster.sql_ports();
     let filling = tokio::spawn(fill_log(ports));
@@ -107,7 +107,7 @@ async fn fill_log(ports: [u16; 2]) {
 }
 
 /// Reads the first pages of the node's first segment at that segment's VDL, and returns how many were read.
-async fn read_pages(storm: &Storm<'_>) -> Result<u64, String> {
+async fn read_pages(storm: &FaultInjector<'_>) -> Result<u64, String> {
     let text = |error: AdminError| error.to_string();
     let meta = MetaClient::new(storm.cluster.meta_addresses());
     let view = meta.cluster().await.map_err(|error| error.to_string())?;

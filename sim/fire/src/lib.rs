@@ -33,4 +33,4 @@ pub mod run;
 pub mod storm;
 
 pub use report::Report;
-pub use run::{Extras, FireError, Limit, Wish, run, run_with};
+pub use run::{Extras, FireConfig, FireError, Limit, run, run_with};

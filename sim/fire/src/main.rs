@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser;
-use sextant_fire::{Extras, Limit, Wish};
+use sextant_fire::{Extras, FireConfig, Limit};
 
 /// Injects faults into a cluster of real processes under a bank workload, and reports any lost data
 #[derive(Debug, Parser)]
@@ -38,7 +38,7 @@ fn main() -> ExitCode {
         Some(kills) => Limit::Kills(kills),
         None => Limit::Time(Duration::from_secs(arguments.seconds)),
     };
-    let wish = Wish { sextant: arguments.sextant.unwrap_or_else(beside), limit, seed: arguments.seed };
+    let wish = FireConfig { sextant: arguments.sextant.unwrap_or_else(beside), limit, seed: arguments.seed };
     match sextant_fire::run_with(&wish, Extras { backups: arguments.backups, tls: arguments.tls }) {
         Ok(report) => {
             println!("\n{report}");

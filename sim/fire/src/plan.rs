@@ -21,7 +21,7 @@ pub const IMPAIRED_MAX: usize = 2;
 
 /// A fault to inject, with its targets.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Strike {
+pub enum InjectedFault {
     /// Kills these storage nodes together with SIGKILL, and restarts them when the fault ends.
     KillNodes(Vec<usize>),
     /// Pauses a storage node with SIGSTOP, and sends SIGCONT when the fault ends.
@@ -46,9 +46,9 @@ pub enum Strike {
 
 /// A randomly chosen fault and its duration.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Drawn {
+pub struct PlannedFault {
     /// The fault to inject.
-    pub strike: Strike,
+    pub strike: InjectedFault,
     /// The minimum duration of the fault.
     pub lasts: Duration,
 }
@@ -79,7 +79,7 @@ impl Impaired {
 
     /// Whether `strike` can be injected now without exceeding the tolerated faults.
     #[must_use]
-    pub fn allows(&self, strike: &Strike) -> bool {
+    pub fn allows(&self, strike: &InjectedFault) -> bool {
         let nodes = |more: usize| self.nodes_down() + more <= IMPAIRED_MAX;
         let member = |member: usize| {
             let others = self.meta.iter().enumerate().any(|(other, down)| *down && other != member);
@@ -87,17 +87,19 @@ impl Impaired {
         };
         match strike {
             // Losing a zone and one more node blocks commits but loses no data. It is allowed only in a healthy cluster.
-            Strike::KillNodes(victims) if victims.len() == 3 => self.is_healthy(),
-            Strike::KillNodes(victims) => {
+            InjectedFault::KillNodes(victims) if victims.len() == 3 => self.is_healthy(),
+            InjectedFault::KillNodes(victims) => {
                 nodes(victims.len()) && victims.iter().all(|victim| !self.nodes[*victim])
             }
-            Strike::PauseNode(victim) | Strike::NodeLink(victim, _) => nodes(1) && !self.nodes[*victim],
-            Strike::FullDisk => self.nodes_down() == 0 && !self.engine,
-            Strike::KillMeta(victim) | Strike::PauseMeta(victim) | Strike::MetaLink(victim, _) => {
-                member(*victim)
+            InjectedFault::PauseNode(victim) | InjectedFault::NodeLink(victim, _) => {
+                nodes(1) && !self.nodes[*victim]
             }
-            Strike::KillEngine | Strike::ReplaceEngine => !self.engine,
-            Strike::KillEverything => self.is_healthy(),
+            InjectedFault::FullDisk => self.nodes_down() == 0 && !self.engine,
+            InjectedFault::KillMeta(victim)
+            | InjectedFault::PauseMeta(victim)
+            | InjectedFault::MetaLink(victim, _) => member(*victim),
+            InjectedFault::KillEngine | InjectedFault::ReplaceEngine => !self.engine,
+            InjectedFault::KillEverything => self.is_healthy(),
         }
     }
 }
@@ -122,30 +124,30 @@ impl Plan {
     }
 
     /// Chooses a random fault. Returns `None` if that fault is not allowed now.
-    pub fn draw(&mut self, now: &Impaired) -> Option<Drawn> {
+    pub fn draw(&mut self, now: &Impaired) -> Option<PlannedFault> {
         let drawn = self.any();
         let there = self.full_disk || !drawn.strike.needs_small_disk();
         (there && now.allows(&drawn.strike)).then_some(drawn)
     }
 
-    fn any(&mut self) -> Drawn {
+    fn any(&mut self) -> PlannedFault {
         let node = self.rng.index(NODES);
         let member = self.rng.index(META);
         let (strike, (shortest, longest)) = match self.rng.below(100) {
-            0..22 => (Strike::KillNodes(vec![node]), (0, 2_000)),
-            22..29 => (Strike::KillNodes(zone(node).to_vec()), (500, 4_000)),
-            29..32 => (Strike::KillNodes(zone_and_one_more(node, &mut self.rng)), (500, 2_000)),
-            32..42 => (Strike::PauseNode(node), (100, 8_000)),
-            42..66 => (Strike::NodeLink(node, self.link_fault()), (1_000, 6_000)),
-            66..72 => (Strike::KillMeta(member), (0, 3_000)),
-            72..75 => (Strike::PauseMeta(member), (100, 5_000)),
-            75..81 => (Strike::MetaLink(member, self.link_fault()), (1_000, 6_000)),
-            81..90 => (Strike::KillEngine, (0, 1_000)),
-            90..94 => (Strike::ReplaceEngine, (0, 2_000)),
-            94..97 => (Strike::FullDisk, (500, 2_000)),
-            _ => (Strike::KillEverything, (0, 500)),
+            0..22 => (InjectedFault::KillNodes(vec![node]), (0, 2_000)),
+            22..29 => (InjectedFault::KillNodes(zone(node).to_vec()), (500, 4_000)),
+            29..32 => (InjectedFault::KillNodes(zone_and_one_more(node, &mut self.rng)), (500, 2_000)),
+            32..42 => (InjectedFault::PauseNode(node), (100, 8_000)),
+            42..66 => (InjectedFault::NodeLink(node, self.link_fault()), (1_000, 6_000)),
+            66..72 => (InjectedFault::KillMeta(member), (0, 3_000)),
+            72..75 => (InjectedFault::PauseMeta(member), (100, 5_000)),
+            75..81 => (InjectedFault::MetaLink(member, self.link_fault()), (1_000, 6_000)),
+            81..90 => (InjectedFault::KillEngine, (0, 1_000)),
+            90..94 => (InjectedFault::ReplaceEngine, (0, 2_000)),
+            94..97 => (InjectedFault::FullDisk, (500, 2_000)),
+            _ => (InjectedFault::KillEverything, (0, 500)),
         };
-        Drawn { strike, lasts: Duration::from_millis(self.rng.between(shortest, longest)) }
+        PlannedFault { strike, lasts: Duration::from_millis(self.rng.between(shortest, longest)) }
     }
 
     fn link_fault(&mut self) -> Fault {
@@ -167,15 +169,15 @@ impl Plan {
 
 /// Returns the fixed faults that start every run, so that even a short run covers each main kind.
 #[must_use]
-pub fn opening() -> Vec<Drawn> {
-    let drawn = |strike, millis| Drawn { strike, lasts: Duration::from_millis(millis) };
+pub fn initial_faults() -> Vec<PlannedFault> {
+    let drawn = |strike, millis| PlannedFault { strike, lasts: Duration::from_millis(millis) };
     vec![
-        drawn(Strike::KillNodes(vec![2]), 300),
-        drawn(Strike::NodeLink(0, Fault::Corrupt { every_bytes: 30_000 }), 1_500),
-        drawn(Strike::FullDisk, 500),
-        drawn(Strike::ReplaceEngine, 300),
-        drawn(Strike::KillEverything, 0),
-        drawn(Strike::KillMeta(0), 500),
+        drawn(InjectedFault::KillNodes(vec![2]), 300),
+        drawn(InjectedFault::NodeLink(0, Fault::Corrupt { every_bytes: 30_000 }), 1_500),
+        drawn(InjectedFault::FullDisk, 500),
+        drawn(InjectedFault::ReplaceEngine, 300),
+        drawn(InjectedFault::KillEverything, 0),
+        drawn(InjectedFault::KillMeta(0), 500),
     ]
 }
 
@@ -193,62 +195,73 @@ fn pick<'a, T>(rng: &mut Rng, all: &'a [T]) -> &'a T {
     &all[rng.index(all.len())]
 }
 
-impl Strike {
+impl InjectedFault {
     /// Returns the label under which the report counts this fault.
     #[must_use]
     pub fn kind(&self) -> String {
         match self {
-            Strike::KillNodes(victims) if victims.len() == 1 => "node killed".to_owned(),
-            Strike::KillNodes(victims) if victims.len() == 2 => "zone killed".to_owned(),
-            Strike::KillNodes(_) => "zone and one more killed".to_owned(),
-            Strike::PauseNode(_) => "node paused".to_owned(),
-            Strike::NodeLink(_, fault) => format!("node link {}", fault.kind()),
-            Strike::FullDisk => "disk filled".to_owned(),
-            Strike::KillMeta(_) => "metadata member killed".to_owned(),
-            Strike::PauseMeta(_) => "metadata member paused".to_owned(),
-            Strike::MetaLink(_, fault) => format!("metadata link {}", fault.kind()),
-            Strike::KillEngine => "engine killed".to_owned(),
-            Strike::ReplaceEngine => "engine paused and replaced".to_owned(),
-            Strike::KillEverything => "everything killed".to_owned(),
+            InjectedFault::KillNodes(victims) if victims.len() == 1 => "node killed".to_owned(),
+            InjectedFault::KillNodes(victims) if victims.len() == 2 => "zone killed".to_owned(),
+            InjectedFault::KillNodes(_) => "zone and one more killed".to_owned(),
+            InjectedFault::PauseNode(_) => "node paused".to_owned(),
+            InjectedFault::NodeLink(_, fault) => format!("node link {}", fault.kind()),
+            InjectedFault::FullDisk => "disk filled".to_owned(),
+            InjectedFault::KillMeta(_) => "metadata member killed".to_owned(),
+            InjectedFault::PauseMeta(_) => "metadata member paused".to_owned(),
+            InjectedFault::MetaLink(_, fault) => format!("metadata link {}", fault.kind()),
+            InjectedFault::KillEngine => "engine killed".to_owned(),
+            InjectedFault::ReplaceEngine => "engine paused and replaced".to_owned(),
+            InjectedFault::KillEverything => "everything killed".to_owned(),
         }
     }
 
     /// Whether the fault needs the small disk.
     #[must_use]
     pub fn needs_small_disk(&self) -> bool {
-        *self == Strike::FullDisk
+        *self == InjectedFault::FullDisk
     }
 
     /// Sets the fault's targets to `impaired` in `now`.
     pub fn impair(&self, now: &mut Impaired, impaired: bool) {
         match self {
-            Strike::KillNodes(victims) => victims.iter().for_each(|victim| now.nodes[*victim] = impaired),
-            Strike::PauseNode(victim) | Strike::NodeLink(victim, _) => now.nodes[*victim] = impaired,
-            Strike::FullDisk => now.nodes[SMALL_NODE] = impaired,
-            Strike::KillMeta(victim) | Strike::PauseMeta(victim) | Strike::MetaLink(victim, _) => {
+            InjectedFault::KillNodes(victims) => {
+                victims.iter().for_each(|victim| now.nodes[*victim] = impaired)
+            }
+            InjectedFault::PauseNode(victim) | InjectedFault::NodeLink(victim, _) => {
+                now.nodes[*victim] = impaired
+            }
+            InjectedFault::FullDisk => now.nodes[SMALL_NODE] = impaired,
+            InjectedFault::KillMeta(victim)
+            | InjectedFault::PauseMeta(victim)
+            | InjectedFault::MetaLink(victim, _) => {
                 now.meta[*victim] = impaired;
             }
-            Strike::KillEngine | Strike::ReplaceEngine => now.engine = impaired,
-            Strike::KillEverything => {}
+            InjectedFault::KillEngine | InjectedFault::ReplaceEngine => now.engine = impaired,
+            InjectedFault::KillEverything => {}
         }
     }
 }
 
-impl fmt::Display for Strike {
+impl fmt::Display for InjectedFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Strike::KillNodes(victims) => {
+            InjectedFault::KillNodes(victims) => {
                 let names: Vec<String> = victims.iter().map(|victim| (victim + 1).to_string()).collect();
                 write!(f, "{}: {}", self.kind(), names.join(", "))
             }
-            Strike::PauseNode(victim) | Strike::KillMeta(victim) | Strike::PauseMeta(victim) => {
+            InjectedFault::PauseNode(victim)
+            | InjectedFault::KillMeta(victim)
+            | InjectedFault::PauseMeta(victim) => {
                 write!(f, "{}: {}", self.kind(), victim + 1)
             }
-            Strike::NodeLink(victim, fault) => write!(f, "link to node {}: {fault}", victim + 1),
-            Strike::MetaLink(victim, fault) => write!(f, "link to metadata member {}: {fault}", victim + 1),
-            Strike::KillEngine | Strike::ReplaceEngine | Strike::FullDisk | Strike::KillEverything => {
-                f.write_str(&self.kind())
+            InjectedFault::NodeLink(victim, fault) => write!(f, "link to node {}: {fault}", victim + 1),
+            InjectedFault::MetaLink(victim, fault) => {
+                write!(f, "link to metadata member {}: {fault}", victim + 1)
             }
+            InjectedFault::KillEngine
+            | InjectedFault::ReplaceEngine
+            | InjectedFault::FullDisk
+            | InjectedFault::KillEverything => f.write_str(&self.kind()),
         }
     }
 }
@@ -270,7 +283,7 @@ mod tests {
                     drawn.strike.impair(&mut now, true);
                     active.push(drawn.strike);
                 }
-                let three = active.iter().any(|s| matches!(s, Strike::KillNodes(v) if v.len() == 3));
+                let three = active.iter().any(|s| matches!(s, InjectedFault::KillNodes(v) if v.len() == 3));
                 assert!(now.nodes_down() <= if three { 3 } else { IMPAIRED_MAX }, "{active:?}");
                 assert!(now.meta.iter().filter(|down| **down).count() <= 1, "{active:?}");
                 if plan.rng.percent(40) && !active.is_empty() {
@@ -290,11 +303,11 @@ mod tests {
         };
         assert_eq!(draw(7), draw(7));
         assert_ne!(draw(7), draw(8));
-        assert!(!draw(7).iter().flatten().any(|drawn| drawn.strike == Strike::FullDisk));
+        assert!(!draw(7).iter().flatten().any(|drawn| drawn.strike == InjectedFault::FullDisk));
     }
 
     #[test]
     fn the_opening_is_within_the_atlas() {
-        assert!(opening().iter().all(|drawn| Impaired::default().allows(&drawn.strike)));
+        assert!(initial_faults().iter().all(|drawn| Impaired::default().allows(&drawn.strike)));
     }
 }

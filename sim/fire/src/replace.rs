@@ -6,14 +6,14 @@ use std::time::{Duration, Instant};
 use sextant_node::exit;
 use tokio::time::sleep;
 
-use crate::storm::Storm;
+use crate::storm::FaultInjector;
 
 /// How long a resumed engine may take to detect that it was replaced and exit.
 const FENCED_LIMIT: Duration = Duration::from_secs(20);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
 /// Pauses the writer and starts the other engine. Resumes the old writer `lasts` after the new one accepts connections.
-pub(crate) async fn strike(storm: &mut Storm<'_>, lasts: Duration) -> io::Result<()> {
+pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io::Result<()> {
     let old = storm.cluster.writer;
     storm.cluster.engines[old].pause();
     storm.cluster.writer = 1 - old;

@@ -11,16 +11,16 @@ use sextant_sim::rng::Rng;
 use tempfile::TempDir;
 
 use crate::backups::Operator;
-use crate::bank::{self, Crew, Load, Outcome};
+use crate::bank::{self, Load, LoadConfig, Outcome};
 use crate::cluster::{Cluster, SMALL_DISK_BYTES};
 use crate::disk::SmallDisk;
-use crate::plan::{Plan, opening};
+use crate::plan::{Plan, initial_faults};
 use crate::ports::Ports;
 use crate::report::Report;
-use crate::storm::{START_LIMIT, Storm};
+use crate::storm::{FaultInjector, START_LIMIT};
 
 /// The clients of the bank workload.
-const CREW: Crew = Crew { first: 0, tellers: 8, readers: 2, patience: Duration::from_secs(3) };
+const CREW: LoadConfig = LoadConfig { first: 0, tellers: 8, readers: 2, patience: Duration::from_secs(3) };
 /// The number of commits that a recovered cluster must acknowledge, and the time limit for them.
 const COMMITS_AFTER: (u64, Duration) = (50, Duration::from_secs(30));
 /// The time allowed per requested kill, which bounds the length of the run.
@@ -39,7 +39,7 @@ pub enum Limit {
 
 /// The parameters of a run.
 #[derive(Debug, Clone)]
-pub struct Wish {
+pub struct FireConfig {
     /// The program under test.
     pub sextant: PathBuf,
     /// When to stop injecting faults.
@@ -90,12 +90,12 @@ impl From<tokio_postgres::Error> for FireError {
 
 /// Runs the test on the calling thread, which must live until this returns: the kernel kills the cluster's processes when that
 /// thread exits.
-pub fn run(wish: &Wish) -> Result<Report, FireError> {
+pub fn run(wish: &FireConfig) -> Result<Report, FireError> {
     run_with(wish, Extras::default())
 }
 
 /// Like `run`, with the optional features in `extras`.
-pub fn run_with(wish: &Wish, extras: Extras) -> Result<Report, FireError> {
+pub fn run_with(wish: &FireConfig, extras: Extras) -> Result<Report, FireError> {
     if !wish.sextant.is_file() {
         return Err(FireError::NoSextant { path: wish.sextant.clone() });
     }
@@ -161,7 +161,7 @@ fn keep_logs(folder: &Path) {
 }
 
 async fn under_fire(
-    wish: &Wish,
+    wish: &FireConfig,
     cluster: &mut Cluster,
     disk: Option<&SmallDisk>,
     report: &mut Report,
@@ -178,13 +178,13 @@ async fn under_fire(
         None => None,
     };
     let load = Load::start(&ports, CREW);
-    let mut storm = Storm::new(cluster, disk, report, load.pace().clone());
+    let mut storm = FaultInjector::new(cluster, disk, report, load.pace().clone());
     let is_over = Cell::new(false);
     let faults = async {
         strike(wish, disk.is_some(), &mut storm).await?;
         is_over.set(true);
         let lasted = storm.elapsed();
-        storm.say("fault injection finished; waiting for the cluster to recover");
+        storm.print_progress("fault injection finished; waiting for the cluster to recover");
         storm.calm().await?;
         Ok::<_, FireError>(lasted)
     };
@@ -211,7 +211,7 @@ async fn under_fire(
         operator.finish(storm.report).await;
     }
     verify(wish, &mut storm, &outcome).await?;
-    storm.say("killing everything once more");
+    storm.print_progress("killing everything once more");
     storm.kill_everything(Duration::ZERO).await?;
     storm.calm().await?;
     verify(wish, &mut storm, &outcome).await?;
@@ -225,10 +225,10 @@ async fn under_fire(
 }
 
 /// Injects faults until the run's limit is reached.
-async fn strike(wish: &Wish, full_disk: bool, storm: &mut Storm<'_>) -> Result<(), FireError> {
+async fn strike(wish: &FireConfig, full_disk: bool, storm: &mut FaultInjector<'_>) -> Result<(), FireError> {
     let mut plan = Plan::new(wish.seed, full_disk);
     let mut first =
-        opening().into_iter().filter(|drawn| full_disk || !drawn.strike.needs_small_disk()).peekable();
+        initial_faults().into_iter().filter(|drawn| full_disk || !drawn.strike.needs_small_disk()).peekable();
     let limit = match wish.limit {
         Limit::Time(limit) => limit,
         Limit::Kills(kills) => TIME_A_KILL * u32::try_from(kills).unwrap_or(u32::MAX),
@@ -260,15 +260,19 @@ async fn strike(wish: &Wish, full_disk: bool, storm: &mut Storm<'_>) -> Result<(
 }
 
 /// Checks the bank against the clients' records, and the cluster against its invariants.
-async fn verify(wish: &Wish, storm: &mut Storm<'_>, outcome: &Outcome) -> Result<(), FireError> {
+async fn verify(
+    wish: &FireConfig,
+    storm: &mut FaultInjector<'_>,
+    outcome: &Outcome,
+) -> Result<(), FireError> {
     let ports = storm.cluster.sql_ports();
     let client = bank::connect_within(&ports, START_LIMIT).await;
     let client = client.ok_or_else(|| FireError::Bank(format!("no SQL within {START_LIMIT:?}")))?;
     let verdict = outcome.verdict(&client).await?;
-    storm.say(&format!("the bank: {verdict}"));
+    storm.print_progress(&format!("the bank: {verdict}"));
     storm.report.verdicts.push(verdict);
     let (clean, said) = sextant_verify(&wish.sextant, storm.cluster)?;
-    storm.say(&format!("sextant verify: {said}"));
+    storm.print_progress(&format!("sextant verify: {said}"));
     if !clean {
         storm.report.finding(format!("sextant verify: {said}"));
     }

@@ -10,10 +10,10 @@ use std::time::{Duration, Instant};
 use sextant_node::{exit, http_get};
 use tokio::time::sleep;
 
-use crate::bank::{self, Pace};
+use crate::bank::{self, CommitProgress};
 use crate::cluster::{Cluster, NODES};
 use crate::disk::SmallDisk;
-use crate::plan::{Drawn, IMPAIRED_MAX, Impaired, Strike};
+use crate::plan::{IMPAIRED_MAX, Impaired, InjectedFault, PlannedFault};
 use crate::proxy::Fault;
 use crate::report::Report;
 use crate::{catch_up, full_disk, replace};
@@ -31,24 +31,24 @@ const SAY_EVERY: Duration = Duration::from_secs(10);
 
 /// A fault that is in effect.
 struct Active {
-    strike: Strike,
+    strike: InjectedFault,
     until: Instant,
 }
 
 /// A fault that has ended but whose targets have not caught up with their peers.
 struct Recovering {
-    strike: Strike,
+    strike: InjectedFault,
     since: Instant,
     /// The log positions that the targets must reach, set at the first poll of their peers.
     target: Option<catch_up::Target>,
 }
 
 /// Injects faults into a cluster and tracks its recovery.
-pub struct Storm<'a> {
+pub struct FaultInjector<'a> {
     pub(crate) cluster: &'a mut Cluster,
     pub(crate) disk: Option<&'a SmallDisk>,
     pub(crate) report: &'a mut Report,
-    pace: Arc<Pace>,
+    pace: Arc<CommitProgress>,
     impaired: Impaired,
     active: Vec<Active>,
     recovering: Vec<Recovering>,
@@ -57,16 +57,16 @@ pub struct Storm<'a> {
     stuck: bool,
 }
 
-impl<'a> Storm<'a> {
+impl<'a> FaultInjector<'a> {
     /// Creates an injector for a running cluster. `pace` has the workload's commit statistics.
     pub fn new(
         cluster: &'a mut Cluster,
         disk: Option<&'a SmallDisk>,
         report: &'a mut Report,
-        pace: Arc<Pace>,
-    ) -> Storm<'a> {
+        pace: Arc<CommitProgress>,
+    ) -> FaultInjector<'a> {
         let now = Instant::now();
-        Storm {
+        FaultInjector {
             cluster,
             disk,
             report,
@@ -105,38 +105,38 @@ impl<'a> Storm<'a> {
     }
 
     /// Injects a fault. A multi-step fault has ended when this returns.
-    pub async fn strike(&mut self, drawn: Drawn) -> io::Result<()> {
-        let Drawn { strike, lasts } = drawn;
+    pub async fn strike(&mut self, drawn: PlannedFault) -> io::Result<()> {
+        let PlannedFault { strike, lasts } = drawn;
         self.report.fault(strike.kind());
-        self.say(&format!("{strike} for {lasts:?}"));
+        self.print_progress(&format!("{strike} for {lasts:?}"));
         strike.impair(&mut self.impaired, true);
         self.watch_commits();
         match &strike {
-            Strike::KillNodes(victims) => {
+            InjectedFault::KillNodes(victims) => {
                 victims.iter().for_each(|victim| self.cluster.nodes[*victim].shoot());
                 let killed = victims.iter().filter(|victim| self.cluster.nodes[**victim].reap()).count();
                 self.report.kills += killed as u64;
             }
-            Strike::PauseNode(victim) => self.cluster.nodes[*victim].pause(),
-            Strike::NodeLink(victim, fault) => self.cluster.node_links[*victim].set(*fault),
-            Strike::KillMeta(victim) => {
+            InjectedFault::PauseNode(victim) => self.cluster.nodes[*victim].pause(),
+            InjectedFault::NodeLink(victim, fault) => self.cluster.node_links[*victim].set(*fault),
+            InjectedFault::KillMeta(victim) => {
                 self.report.kills += u64::from(self.cluster.meta[*victim].kill());
             }
-            Strike::PauseMeta(victim) => self.cluster.meta[*victim].pause(),
-            Strike::MetaLink(victim, fault) => self.cluster.meta_links[*victim].set(*fault),
-            Strike::KillEngine => {
+            InjectedFault::PauseMeta(victim) => self.cluster.meta[*victim].pause(),
+            InjectedFault::MetaLink(victim, fault) => self.cluster.meta_links[*victim].set(*fault),
+            InjectedFault::KillEngine => {
                 let writer = self.cluster.writer;
                 self.report.kills += u64::from(self.cluster.engines[writer].kill());
             }
-            Strike::FullDisk => full_disk::strike(self, lasts).await?,
-            Strike::ReplaceEngine => replace::strike(self, lasts).await?,
-            Strike::KillEverything => {
+            InjectedFault::FullDisk => full_disk::strike(self, lasts).await?,
+            InjectedFault::ReplaceEngine => replace::strike(self, lasts).await?,
+            InjectedFault::KillEverything => {
                 self.kill_everything(lasts).await?;
                 return Ok(());
             }
         }
         let until = match strike {
-            Strike::FullDisk | Strike::ReplaceEngine => Instant::now(),
+            InjectedFault::FullDisk | InjectedFault::ReplaceEngine => Instant::now(),
             _ => Instant::now() + lasts,
         };
         self.active.push(Active { strike, until });
@@ -152,7 +152,7 @@ impl<'a> Storm<'a> {
         self.cluster.start_all()?;
         self.wait_for_sql().await?;
         // A node that lagged before the kill still lags, so all nodes must catch up.
-        let strike = Strike::KillNodes((0..NODES).collect());
+        let strike = InjectedFault::KillNodes((0..NODES).collect());
         strike.impair(&mut self.impaired, true);
         self.recovering.push(Recovering { strike, since: Instant::now(), target: None });
         Ok(())
@@ -176,7 +176,7 @@ impl<'a> Storm<'a> {
         }
         if self.said.elapsed() >= SAY_EVERY {
             self.said = Instant::now();
-            self.say(&format!("{} acked, {} kills", self.pace.acks(), self.kills()));
+            self.print_progress(&format!("{} acked, {} kills", self.pace.acks(), self.kills()));
         }
         sleep(TICK).await;
         Ok(())
@@ -203,7 +203,7 @@ impl<'a> Storm<'a> {
     }
 
     /// Prints a progress line.
-    pub(crate) fn say(&self, what: &str) {
+    pub(crate) fn print_progress(&self, what: &str) {
         println!("{:>7.1} s  {what}", self.started.elapsed().as_secs_f64());
     }
 
@@ -227,18 +227,18 @@ impl<'a> Storm<'a> {
         Ok(())
     }
 
-    fn end(&mut self, strike: Strike) -> io::Result<()> {
+    fn end(&mut self, strike: InjectedFault) -> io::Result<()> {
         match &strike {
-            Strike::KillNodes(victims) => {
+            InjectedFault::KillNodes(victims) => {
                 victims.iter().try_for_each(|victim| self.cluster.nodes[*victim].start())?;
             }
-            Strike::PauseNode(victim) => self.cluster.nodes[*victim].resume(),
-            Strike::NodeLink(victim, _) => self.cluster.node_links[*victim].set(Fault::None),
-            Strike::KillMeta(victim) => self.cluster.meta[*victim].start()?,
-            Strike::PauseMeta(victim) => self.cluster.meta[*victim].resume(),
-            Strike::MetaLink(victim, _) => self.cluster.meta_links[*victim].set(Fault::None),
-            Strike::KillEngine => self.cluster.engines[self.cluster.writer].start()?,
-            Strike::FullDisk | Strike::ReplaceEngine | Strike::KillEverything => {}
+            InjectedFault::PauseNode(victim) => self.cluster.nodes[*victim].resume(),
+            InjectedFault::NodeLink(victim, _) => self.cluster.node_links[*victim].set(Fault::None),
+            InjectedFault::KillMeta(victim) => self.cluster.meta[*victim].start()?,
+            InjectedFault::PauseMeta(victim) => self.cluster.meta[*victim].resume(),
+            InjectedFault::MetaLink(victim, _) => self.cluster.meta_links[*victim].set(Fault::None),
+            InjectedFault::KillEngine => self.cluster.engines[self.cluster.writer].start()?,
+            InjectedFault::FullDisk | InjectedFault::ReplaceEngine | InjectedFault::KillEverything => {}
         }
         self.recovering.push(Recovering { strike, since: Instant::now(), target: None });
         Ok(())
@@ -292,25 +292,29 @@ impl<'a> Storm<'a> {
         }
     }
 
-    async fn is_well(&self, strike: &Strike, target: &mut Option<catch_up::Target>) -> bool {
+    async fn is_well(&self, strike: &InjectedFault, target: &mut Option<catch_up::Target>) -> bool {
         match strike {
-            Strike::KillNodes(victims) => catch_up::done(self.cluster, victims, target).await,
-            Strike::PauseNode(victim) => catch_up::done(self.cluster, &[*victim], target).await,
+            InjectedFault::KillNodes(victims) => catch_up::done(self.cluster, victims, target).await,
+            InjectedFault::PauseNode(victim) => catch_up::done(self.cluster, &[*victim], target).await,
             // The receiver must have closed every connection that had a flipped bit.
-            Strike::NodeLink(victim, _) => {
+            InjectedFault::NodeLink(victim, _) => {
                 self.cluster.node_links[*victim].tainted() == 0
                     && catch_up::done(self.cluster, &[*victim], target).await
             }
-            Strike::FullDisk => catch_up::done(self.cluster, &[crate::cluster::SMALL_NODE], target).await,
-            Strike::KillMeta(victim) | Strike::PauseMeta(victim) | Strike::MetaLink(victim, _) => {
+            InjectedFault::FullDisk => {
+                catch_up::done(self.cluster, &[crate::cluster::SMALL_NODE], target).await
+            }
+            InjectedFault::KillMeta(victim)
+            | InjectedFault::PauseMeta(victim)
+            | InjectedFault::MetaLink(victim, _) => {
                 let health = http_get::health(&self.cluster.meta_http(*victim), catch_up::PATIENCE).await;
                 self.cluster.meta_links[*victim].tainted() == 0
                     && health.is_ok_and(|health| health["ok"] == true)
             }
-            Strike::KillEngine | Strike::ReplaceEngine => {
+            InjectedFault::KillEngine | InjectedFault::ReplaceEngine => {
                 bank::try_connect_to(self.cluster.sql_ports()[0]).await.is_some()
             }
-            Strike::KillEverything => true,
+            InjectedFault::KillEverything => true,
         }
     }
 

@@ -49,14 +49,14 @@ fn is_write_quorum(copies: &[(SegmentKind, Lsn)], last: Lsn) -> bool {
 }
 
 /// Checks that a restarted copy still has everything that it acknowledged. `lost` describes what is missing, if anything.
-pub fn copy_keeps_its_word(node: usize, lost: Option<&String>) -> Checked {
+pub fn copy_keeps_acked_log(node: usize, lost: Option<&String>) -> Checked {
     check("I1", lost.is_none(), || format!("node {node} lost what it had acknowledged: {lost:?}"))
 }
 
 /// Checks that every record up to `vdl` is on a write quorum. The writer reported `vdl` before the copies were polled. `copies`
 /// has the SCLs of those that responded, and `next` is the first record above the highest SCL that a write quorum could have
 /// reached.
-pub fn nothing_durable_is_rare(pg: PgId, vdl: Lsn, next: Option<Lsn>, copies: &[Lsn]) -> Checked {
+pub fn durable_log_is_on_quorum(pg: PgId, vdl: Lsn, next: Option<Lsn>, copies: &[Lsn]) -> Checked {
     check("I1", next.is_none_or(|next| next > vdl), || {
         format!(
             "{vdl} is said to be durable, but of {pg:?} record {next:?} is not on a write quorum: {copies:?}"
@@ -85,7 +85,7 @@ mod tests {
 
     #[test]
     fn a_durable_record_that_few_copies_have_is_found() {
-        let rare = |next| nothing_durable_is_rare(PgId(0), Lsn(100), next, &[Lsn(90), Lsn(110)]);
+        let rare = |next| durable_log_is_on_quorum(PgId(0), Lsn(100), next, &[Lsn(90), Lsn(110)]);
         assert!(rare(None).is_ok() && rare(Some(Lsn(101))).is_ok());
         assert!(rare(Some(Lsn(100))).is_err());
     }

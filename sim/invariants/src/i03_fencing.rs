@@ -37,7 +37,7 @@ pub fn range_covers_all(model: &Model, epoch: VolumeEpoch, base: Lsn) -> Checked
 
 /// Checks that no copy's epoch exceeds `granted`, and that copies with the same latest truncation range have identical truncation
 /// lists. The copies were polled at about the same time, and `granted` was read from the metadata service afterwards.
-pub fn copies_know_one_opening(granted: VolumeEpoch, copies: &[(NodeId, SegmentState)]) -> Checked {
+pub fn copies_agree_on_truncations(granted: VolumeEpoch, copies: &[(NodeId, SegmentState)]) -> Checked {
     for (node, copy) in copies {
         let epochs = || copy.truncations.iter().map(|range| range.epoch);
         let known = copy.epochs.volume <= granted && epochs().all(|epoch| epoch <= copy.epochs.volume);
@@ -74,9 +74,9 @@ mod tests {
             copy
         };
         let copies = [(NodeId(1), with(200)), (NodeId(2), with(200)), (NodeId(3), state(2, 90))];
-        assert_eq!(copies_know_one_opening(VolumeEpoch(3), &copies), Ok(()));
-        assert!(copies_know_one_opening(VolumeEpoch(2), &copies).is_err());
+        assert_eq!(copies_agree_on_truncations(VolumeEpoch(3), &copies), Ok(()));
+        assert!(copies_agree_on_truncations(VolumeEpoch(2), &copies).is_err());
         let copies = [(NodeId(1), with(200)), (NodeId(2), with(300))];
-        assert!(copies_know_one_opening(VolumeEpoch(3), &copies).is_err());
+        assert!(copies_agree_on_truncations(VolumeEpoch(3), &copies).is_err());
     }
 }

@@ -9,7 +9,7 @@ use crate::{Checked, check};
 
 /// Checks that a copy's rejection of the current writer's read at `read_point` is transient, so that another copy or a retry can
 /// serve it. `BadRequest` is never allowed, and `ReadPointTooOld` only below `floor`, the minimum read point.
-pub fn refusal_passes(read_point: Lsn, floor: Lsn, error: &SegmentError) -> Checked {
+pub fn read_refusal_is_transient(read_point: Lsn, floor: Lsn, error: &SegmentError) -> Checked {
     let too_old = matches!(error, SegmentError::ReadPointTooOld { .. }) && read_point >= floor;
     let for_good = too_old || matches!(error, SegmentError::BadRequest { .. });
     check("I9", !for_good, || {

@@ -13,49 +13,49 @@ use crate::{Checked, check};
 
 /// The volume epoch that a response reveals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Said {
+pub enum ObservedEpoch {
     /// The epoch was newly granted to the requesting client.
     Granted(VolumeEpoch),
     /// The epoch is current: a lease renewal succeeded under it, or a request with an older epoch was rejected.
     Current(VolumeEpoch),
 }
 
-impl Said {
+impl ObservedEpoch {
     fn epoch(self) -> VolumeEpoch {
         match self {
-            Said::Granted(epoch) | Said::Current(epoch) => epoch,
+            ObservedEpoch::Granted(epoch) | ObservedEpoch::Current(epoch) => epoch,
         }
     }
 }
 
 /// A request and its response, as the client observed them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Asked {
+pub struct EpochOperation {
     /// When the request was sent.
     pub sent: Time,
     /// When the response arrived.
     pub answered: Time,
     /// The epoch that the response reveals.
-    pub said: Said,
+    pub said: ObservedEpoch,
 }
 
 /// Checks that `new` is consistent with the operations in `before`, which all completed earlier.
-pub fn fits(before: &[Asked], new: &Asked) -> Checked {
+pub fn consistent_with_earlier(before: &[EpochOperation], new: &EpochOperation) -> Checked {
     let epoch = new.said.epoch();
     let against = before.iter().find(|known| {
         let earlier = known.answered < new.sent;
         match (known.said, new.said) {
-            (Said::Granted(a), Said::Granted(b)) if a == b => true,
-            (_, Said::Granted(_)) => earlier && known.said.epoch() >= epoch,
-            (_, Said::Current(_)) => earlier && known.said.epoch() > epoch,
+            (ObservedEpoch::Granted(a), ObservedEpoch::Granted(b)) if a == b => true,
+            (_, ObservedEpoch::Granted(_)) => earlier && known.said.epoch() >= epoch,
+            (_, ObservedEpoch::Current(_)) => earlier && known.said.epoch() > epoch,
         }
     });
     check("I10", against.is_none(), || format!("{new:?} does not fit {against:?}, which was answered before"))
 }
 
 /// Checks a whole history, which must be sorted by response time.
-pub fn is_linearizable(history: &[Asked]) -> Checked {
-    history.iter().enumerate().try_for_each(|(n, asked)| fits(&history[..n], asked))
+pub fn is_linearizable(history: &[EpochOperation]) -> Checked {
+    history.iter().enumerate().try_for_each(|(n, asked)| consistent_with_earlier(&history[..n], asked))
 }
 
 /// Checks that two replicas that applied the same log have equal state.
@@ -67,28 +67,32 @@ pub fn replicas_are_equal(equal: bool) -> Checked {
 mod tests {
     use super::*;
 
-    fn asked(sent: Time, answered: Time, said: Said) -> Asked {
-        Asked { sent, answered, said }
+    fn asked(sent: Time, answered: Time, said: ObservedEpoch) -> EpochOperation {
+        EpochOperation { sent, answered, said }
     }
 
     #[test]
     fn answers_that_cross_may_tell_either() {
         let (one, two) = (VolumeEpoch(1), VolumeEpoch(2));
-        let grants = [asked(0, 10, Said::Granted(one)), asked(20, 40, Said::Granted(two))];
-        let crossing = asked(30, 50, Said::Current(one));
+        let grants = [asked(0, 10, ObservedEpoch::Granted(one)), asked(20, 40, ObservedEpoch::Granted(two))];
+        let crossing = asked(30, 50, ObservedEpoch::Current(one));
         assert_eq!(is_linearizable(&[grants[0], grants[1], crossing]), Ok(()));
-        let late = asked(41, 50, Said::Current(one));
+        let late = asked(41, 50, ObservedEpoch::Current(one));
         assert!(is_linearizable(&[grants[0], grants[1], late]).is_err());
     }
 
     #[test]
     fn an_epoch_is_granted_once_and_rises() {
         let one = VolumeEpoch(1);
-        let twice = [asked(0, 10, Said::Granted(one)), asked(5, 12, Said::Granted(one))];
+        let twice = [asked(0, 10, ObservedEpoch::Granted(one)), asked(5, 12, ObservedEpoch::Granted(one))];
         assert!(is_linearizable(&twice).is_err());
-        let falling = [asked(0, 10, Said::Granted(VolumeEpoch(2))), asked(11, 12, Said::Granted(one))];
+        let falling = [
+            asked(0, 10, ObservedEpoch::Granted(VolumeEpoch(2))),
+            asked(11, 12, ObservedEpoch::Granted(one)),
+        ];
         assert!(is_linearizable(&falling).is_err());
-        let before_it_was = [asked(0, 10, Said::Current(one)), asked(11, 12, Said::Granted(one))];
+        let before_it_was =
+            [asked(0, 10, ObservedEpoch::Current(one)), asked(11, 12, ObservedEpoch::Granted(one))];
         assert!(is_linearizable(&before_it_was).is_err());
     }
 }

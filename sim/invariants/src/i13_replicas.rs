@@ -25,7 +25,7 @@ pub fn cached_page_is_its_log(
 }
 
 /// Checks that the `vdl` that a writer sent to a replica is a consistency point and not below `before`, the previous one.
-pub fn told_what_is_durable(model: &Model, writer: VolumeEpoch, before: Lsn, vdl: Lsn) -> Checked {
+pub fn replica_vdl_is_valid(model: &Model, writer: VolumeEpoch, before: Lsn, vdl: Lsn) -> Checked {
     check("I13", vdl >= before, || {
         format!("a replica of {writer:?} received VDL {before}, and then the lower VDL {vdl}")
     })?;
@@ -54,7 +54,7 @@ mod tests {
         model.logged(writer, Lsn(10), 8, &[(id, Lsn(10), 7)]);
         assert_eq!(cached_page_is_its_log(&model, writer, id, Lsn(9), &empty), Ok(()));
         assert!(cached_page_is_its_log(&model, writer, id, Lsn(10), &empty).is_err());
-        assert_eq!(told_what_is_durable(&model, writer, Lsn::ZERO, Lsn(10)), Ok(()));
-        assert!(told_what_is_durable(&model, writer, Lsn::ZERO, Lsn(9)).is_err());
+        assert_eq!(replica_vdl_is_valid(&model, writer, Lsn::ZERO, Lsn(10)), Ok(()));
+        assert!(replica_vdl_is_valid(&model, writer, Lsn::ZERO, Lsn(9)).is_err());
     }
 }

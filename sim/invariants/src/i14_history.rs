@@ -8,7 +8,7 @@ use crate::{Checked, check};
 
 /// Checks the `image` that the archive returned for page `id` as of `point`. If a branch had not written the page by then, the
 /// image must equal its origin's page, `origin`.
-pub fn page_was_so(
+pub fn archived_page_matches_log(
     model: &Model,
     reader: VolumeEpoch,
     id: PageId,
@@ -27,14 +27,14 @@ pub fn page_was_so(
 }
 
 /// Checks that reading the page from the archive as of `point` did not fail.
-pub fn point_is_there(id: PageId, point: Lsn, error: Option<&dyn std::fmt::Display>) -> Checked {
+pub fn archived_point_is_readable(id: PageId, point: Lsn, error: Option<&dyn std::fmt::Display>) -> Checked {
     check("I14", error.is_none(), || {
         format!("{id:?} as of {point} is lost: {}", error.map_or_else(String::new, ToString::to_string))
     })
 }
 
 /// Checks that an archiver whose previous list lost to list `newest` continues from there: its next list `number` must be higher.
-pub fn keeper_goes_on_from_the_newest(number: u64, newest: u64) -> Checked {
+pub fn archiver_continues_from_newest_list(number: u64, newest: u64) -> Checked {
     check("I14", number > newest, || {
         format!(
             "an archiver writes list {number}, although list {newest} already existed at its previous attempt"

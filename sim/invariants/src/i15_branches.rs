@@ -10,7 +10,7 @@ use crate::{Checked, check};
 /// Checks a read of the latest version of page `id`, issued when the VDL was `since`, that returned an image from before the
 /// branch point. The branch must not have changed the page, and the image must match `origin`, which is `None` if the origin never
 /// wrote the page.
-pub fn page_is_its_origins(
+pub fn page_matches_origin(
     model: &Model,
     reader: VolumeEpoch,
     id: PageId,
@@ -34,7 +34,7 @@ pub fn page_is_its_origins(
 }
 
 /// Checks that `told`, the initial page image in the branch's own log, matches the origin's page.
-pub fn origin_is_told(id: PageId, told: &Page, origin: Option<&Page>) -> Checked {
+pub fn logged_image_matches_origin(id: PageId, told: &Page, origin: Option<&Page>) -> Checked {
     check("I15", has_body_of(told, origin), || {
         format!("the initial image of {id:?} in the branch's log differs from the origin's page")
     })

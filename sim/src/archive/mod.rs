@@ -96,7 +96,7 @@ impl SimArchive {
 
     /// Returns the numbers of the lists in a protection group's folder.
     pub(crate) fn lists(&self, folder: &str) -> Vec<u64> {
-        let listing = at_once(self.objects.list(folder)).expect("only processes find it away");
+        let listing = expect_ready(self.objects.list(folder)).expect("only processes find it away");
         listing.objects.iter().filter_map(|object| list_number(&object.name)).collect()
     }
 }
@@ -109,7 +109,7 @@ fn list_number(name: &str) -> Option<u64> {
 }
 
 /// Polls an in-memory archive operation once and returns its result, which is always ready.
-pub(crate) fn at_once<T>(future: impl Future<Output = T>) -> T {
+pub(crate) fn expect_ready<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(answer) => answer,
         Poll::Pending => panic!("an archive in memory answers at once"),
@@ -163,7 +163,7 @@ impl ProcessArchive {
         if let Some((folder, number)) = list {
             self.check_list(folder, number);
         }
-        let bytes = self.shared.sabotage.spoilt(object, bytes, is_folded);
+        let bytes = self.shared.sabotage.corrupt_object(object, bytes, is_folded);
         self.shared.objects.create(object, bytes).await?;
         self.made.set(list.map(|(_, number)| number));
         Ok(())
@@ -182,7 +182,7 @@ impl ProcessArchive {
     fn check_list(&self, folder: &str, number: u64) {
         let mut beaten = self.beaten.borrow_mut();
         if let Some(newest) = beaten.remove(folder)
-            && let Err(violation) = i14_history::keeper_goes_on_from_the_newest(number, newest)
+            && let Err(violation) = i14_history::archiver_continues_from_newest_list(number, newest)
         {
             self.shared.violation.replace(Some(violation));
         }

@@ -11,7 +11,7 @@ use sextant_history::run::{Entry, EntryKind, Run, RunHeader, RunId, RunWriter};
 use sextant_redo::wire::Request;
 use sextant_redo::{Batch, Lsn, PageId, SegmentId};
 
-use super::{at_once, list_number};
+use super::{expect_ready, list_number};
 use crate::mutant::Mutant;
 
 /// The state of the mutants that corrupt the archive.
@@ -32,7 +32,7 @@ impl Sabotage {
     }
 
     /// Records the log in a request that a storage node receives.
-    pub(crate) fn overhear(&self, request: &Request) {
+    pub(crate) fn observe_request(&self, request: &Request) {
         let (Some(Mutant::PastFromUnclearedCopy), Request::Append(append)) = (self.mutant, request) else {
             return;
         };
@@ -52,7 +52,7 @@ impl Sabotage {
     }
 
     /// Returns the object as the mutant archiver would have written it. `is_folded` is true for a run merged from other runs.
-    pub(super) fn spoilt(&self, object: &str, bytes: Bytes, is_folded: bool) -> Bytes {
+    pub(super) fn corrupt_object(&self, object: &str, bytes: Bytes, is_folded: bool) -> Bytes {
         let name = object.rsplit('/').next().unwrap_or_default();
         match (self.mutant, ObjectName::parse(name)) {
             (Some(Mutant::ImageOlderThanRun), Some(ObjectName::Run { from, .. })) if !is_folded => {
@@ -75,9 +75,9 @@ impl Sabotage {
     fn spoil_run(&self, name: &str, bytes: &Bytes, spoil: impl FnOnce(RunId, &mut Vec<Entry>)) -> Bytes {
         let header = RunHeader::decode(bytes).expect("a keeper stores runs");
         let store = MemoryArchive::new();
-        at_once(store.create(name, bytes.clone())).expect("the only object");
-        let run = at_once(Run::open(&store, name, header.id, bytes.len() as u64)).expect("a whole run");
-        let mut entries = at_once(run.entries(&store, 0..run.chunks())).expect("a whole run");
+        expect_ready(store.create(name, bytes.clone())).expect("the only object");
+        let run = expect_ready(Run::open(&store, name, header.id, bytes.len() as u64)).expect("a whole run");
+        let mut entries = expect_ready(run.entries(&store, 0..run.chunks())).expect("a whole run");
         spoil(header.id, &mut entries);
         let mut writer = RunWriter::new(&header).expect("it can be compressed");
         entries.iter().for_each(|entry| writer.push(entry).expect("what a reader cannot see"));

@@ -214,7 +214,7 @@ impl SimDisk {
     }
 
     /// Returns the bytes of log writes that were not reported durable, because they are in flight or failed.
-    pub(crate) fn unheard_appends(&self) -> Vec<Vec<u8>> {
+    pub(crate) fn unacknowledged_appends(&self) -> Vec<Vec<u8>> {
         let inner = self.inner.borrow();
         let bytes = |operation: &Operation| match operation {
             Operation::Write { durable: true, bytes, .. } => Some(bytes.to_vec()),

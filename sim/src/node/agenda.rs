@@ -15,7 +15,7 @@ use crate::schedule::Time;
 
 /// A request to the world to fire event `number` after a delay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Due {
+pub(crate) struct EventRequest {
     pub(crate) number: u64,
     pub(crate) after: Time,
     /// Whether this is a disk operation, which a slow disk prolongs, rather than a timer.
@@ -26,14 +26,14 @@ pub(crate) struct Due {
 #[derive(Default)]
 pub(crate) struct Agenda {
     next: Cell<u64>,
-    wanted: RefCell<Vec<Due>>,
+    wanted: RefCell<Vec<EventRequest>>,
 }
 
 impl Agenda {
     fn want(&self, after: Time, by_disk: bool) -> u64 {
         let number = self.next.get();
         self.next.set(number + 1);
-        self.wanted.borrow_mut().push(Due { number, after, by_disk });
+        self.wanted.borrow_mut().push(EventRequest { number, after, by_disk });
         number
     }
 
@@ -43,7 +43,7 @@ impl Agenda {
     }
 
     /// Removes and returns the pending event requests.
-    pub(crate) fn take(&self) -> Vec<Due> {
+    pub(crate) fn take(&self) -> Vec<EventRequest> {
         self.wanted.take()
     }
 }

@@ -15,7 +15,7 @@ use sextant_segment_store::NodeError;
 use sextant_segment_store::core::{Entry, Store, Ticket};
 use sextant_segment_store::disk::{Disk, Flush};
 use sextant_segment_store::health::{self, HealthOptions};
-use sextant_segment_store::history::{self, Keeping};
+use sextant_segment_store::history::{self, ArchiverSetup};
 use sextant_segment_store::host::Host;
 use sextant_segment_store::log::LogIdentity;
 use sextant_segment_store::node::{Node, NodeOptions};
@@ -171,7 +171,7 @@ impl StorageNode {
     pub(crate) fn crash(&mut self, crash: Crash) {
         if let Some(node) = self.node.take() {
             self.last = node.store().clone();
-            let pending = self.disk.unheard_appends();
+            let pending = self.disk.unacknowledged_appends();
             self.unheard = pending.iter().flat_map(|bytes| sabotage::entries(bytes)).collect();
         }
         self.host.kill();
@@ -237,14 +237,14 @@ impl StorageNode {
     fn keep_history(&self, node: &Rc<Node>) {
         let Some(shared) = self.archive.clone() else { return };
         let (host, calendar, peers) = (self.host.clone(), shared.clone(), self.peers.clone());
-        let keeping = Keeping {
+        let keeping = ArchiverSetup {
             archive: Rc::new(ProcessArchive::new(shared, host.clone(), self.life + self.identity.node.0)),
             clock: Box::new(move || calendar.second(host.now())),
             random: self.life << 32 | self.identity.node.0,
             hold_bytes: if self.mutant == Some(Mutant::FreeUnarchivedLog) { 1 } else { HOLD_BYTES },
             describe: Box::new(move |volume| peers.about(volume)),
         };
-        history::keep(node, keeping);
+        history::start_archiver(node, keeping);
     }
 
     /// Handles a request.
@@ -267,7 +267,7 @@ impl StorageNode {
             return out.push(NodeOut::Reply(ticket, reply));
         }
         if let Some(mutant) = self.mutant {
-            self.archive.iter().for_each(|archive| archive.sabotage.overhear(&request));
+            self.archive.iter().for_each(|archive| archive.sabotage.observe_request(&request));
             sabotage::request(mutant, &node.store(), &mut request);
             if sabotage::reads_page(&request) {
                 self.page_reads.insert(ticket);
@@ -334,7 +334,7 @@ impl StorageNode {
 
     /// Whether a log write is in flight.
     pub(crate) fn is_writing(&self) -> bool {
-        !self.disk.unheard_appends().is_empty()
+        !self.disk.unacknowledged_appends().is_empty()
     }
 
     /// Returns the number of queued requests.

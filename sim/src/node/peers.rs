@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use sextant_history::list::About;
+use sextant_history::list::VolumeDescription;
 use sextant_redo::wire::{Reply, Request};
 use sextant_redo::{MembershipEpoch, NodeId, SegmentId, VolumeId};
 use sextant_segment_store::disk::LocalFuture;
@@ -30,13 +30,13 @@ pub(crate) struct Call {
 
 /// The cluster state that a node last received from the metadata service.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Told {
+pub(crate) struct MetaSnapshot {
     /// The members of each group.
     pub(crate) groups: BTreeMap<SegmentId, Membership>,
     /// Former members that may still have a copy.
     pub(crate) former: BTreeMap<SegmentId, Vec<NodeId>>,
     /// The description of each volume.
-    pub(crate) volumes: Rc<BTreeMap<VolumeId, About>>,
+    pub(crate) volumes: Rc<BTreeMap<VolumeId, VolumeDescription>>,
     /// Volumes that were dropped.
     pub(crate) dropped: BTreeSet<VolumeId>,
 }
@@ -45,7 +45,7 @@ pub(crate) struct Told {
 pub(crate) struct SimPeers {
     host: Rc<SimHost>,
     mutant: Option<Mutant>,
-    told: RefCell<Told>,
+    told: RefCell<MetaSnapshot>,
     /// The copies that the node has reported as deleted, with their membership epochs, until the world collects them.
     gone: RefCell<Vec<(SegmentId, MembershipEpoch)>>,
     /// The next call ID. IDs are not reused across restarts, so a response to an earlier incarnation matches no call.
@@ -68,12 +68,12 @@ impl SimPeers {
     }
 
     /// Stores an update from the metadata service.
-    pub(crate) fn learn(&self, told: Told) {
+    pub(crate) fn learn(&self, told: MetaSnapshot) {
         self.told.replace(told);
     }
 
     /// Returns the last received description of a volume.
-    pub(crate) fn about(&self, volume: VolumeId) -> Option<About> {
+    pub(crate) fn about(&self, volume: VolumeId) -> Option<VolumeDescription> {
         self.told.borrow().volumes.get(&volume).cloned()
     }
 

@@ -5,7 +5,7 @@ use sextant_redo::Copying;
 
 use super::{Scenario, Step};
 use crate::schedule::{MS, SECOND};
-use crate::world::{At, Wish};
+use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "clones",
@@ -22,21 +22,21 @@ pub(super) const SCENARIO: Scenario = Scenario {
             Step::new(
                 "the volume is cloned as it is",
                 |w| w.acked_count() > 40,
-                |w| w.wish(Wish::Clone(At::Now, Copying::OnWrite)),
+                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, Copying::OnWrite)),
             ),
             Step::new(
                 "the clone is cloned as it was",
-                |w| w.is_done() && w.acked_by_newest() > 60,
-                |w| w.wish(Wish::Clone(At::Past(50), Copying::OnWrite)),
+                |w| w.branch_is_done() && w.acked_by_newest() > 60,
+                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Past(50), Copying::OnWrite)),
             ),
             Step::new(
                 "the second clone is copied",
-                |w| w.is_done() && w.acked_by_newest() > 20,
-                |w| w.wish(Wish::Clone(At::Now, Copying::All)),
+                |w| w.branch_is_done() && w.acked_by_newest() > 20,
+                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, Copying::All)),
             ),
             Step::new(
                 "the writers of the sources end, and the copy's own",
-                |w| w.is_done() && w.is_serving(),
+                |w| w.branch_is_done() && w.is_serving(),
                 |w| {
                     w.stop_other_writers();
                     w.kill_writer();

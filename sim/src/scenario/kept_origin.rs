@@ -6,7 +6,7 @@ use sextant_redo::Copying;
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
 use crate::schedule::{MS, SECOND};
-use crate::world::{At, Wish};
+use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "kept-origin",
@@ -26,11 +26,11 @@ pub(super) const SCENARIO: Scenario = Scenario {
             Step::new(
                 "the volume is cloned",
                 |w| w.acked_count() > 20,
-                |w| w.wish(Wish::Clone(At::Now, Copying::OnWrite)),
+                |w| w.request_branch(BranchRequest::Clone(BranchPoint::Now, Copying::OnWrite)),
             ),
             Step::new(
                 "the clone is so old that its own first runs are gone",
-                |w| w.is_done() && w.first_run() > sextant_redo::Lsn::ZERO,
+                |w| w.branch_is_done() && w.first_run() > sextant_redo::Lsn::ZERO,
                 |w| w.remember_now(),
             ),
             Step::new(

@@ -5,7 +5,7 @@ use sextant_redo::{Copying, Lsn, PgId};
 
 use super::{Scenario, Step};
 use crate::schedule::{MS, SECOND};
-use crate::world::{At, Wish};
+use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "late-group",
@@ -27,7 +27,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 "group 0 has runs; a clone is wanted",
                 |w| w.acked_count() > 20 && w.archived() > Lsn::ZERO,
                 |w| {
-                    w.wish(Wish::Clone(At::Now, Copying::OnWrite));
+                    w.request_branch(BranchRequest::Clone(BranchPoint::Now, Copying::OnWrite));
                     w.remember_now();
                 },
             ),
@@ -36,7 +36,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 |w| w.since_remembered() > SECOND,
                 |w| w.set_group_away(None),
             ),
-            Step::new("the clone is written", |w| w.is_done() && w.acked_by_newest() > 10, |_| ()),
+            Step::new("the clone is written", |w| w.branch_is_done() && w.acked_by_newest() > 10, |_| ()),
         ]
     },
 };

@@ -8,7 +8,7 @@ use sextant_redo::wire::Request;
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
 use crate::schedule::{MS, SECOND};
-use crate::world::{At, Wish};
+use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "other-region",
@@ -29,7 +29,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
             Step::new(
                 "another volume follows from early on",
                 |w| w.openings() == 3 && w.acked_by_newest() > 15,
-                |w| w.wish(Wish::Follow(At::Past(10))),
+                |w| w.request_branch(BranchRequest::Follow(BranchPoint::Past(10))),
             ),
             Step::new(
                 "it has all pages; log reaches node 0 alone",

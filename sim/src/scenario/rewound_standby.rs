@@ -3,7 +3,7 @@
 
 use super::{Scenario, Step};
 use crate::schedule::{MS, SECOND};
-use crate::world::{At, Wish};
+use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "rewound-standby",
@@ -27,9 +27,9 @@ pub(super) const SCENARIO: Scenario = Scenario {
             Step::new(
                 "it is rewound",
                 |w| w.since_remembered() > 100 * MS,
-                |w| w.wish(Wish::Rewind(At::Now)),
+                |w| w.request_branch(BranchRequest::Rewind(BranchPoint::Now)),
             ),
-            Step::new("the name has gone to the new one", |w| w.is_done(), |w| w.remember_now()),
+            Step::new("the name has gone to the new one", |w| w.branch_is_done(), |w| w.remember_now()),
             Step::new("the old one's lease is over", |w| w.since_remembered() > 2 * SECOND, |_| ()),
         ]
     },

@@ -4,7 +4,7 @@
 
 use super::{Scenario, Step};
 use crate::schedule::MS;
-use crate::world::{At, Wish};
+use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "rewound-zombie",
@@ -22,12 +22,12 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 |w| w.acked_count() > 80,
                 |w| {
                     w.cut_writer_from_meta(true);
-                    w.wish(Wish::Rewind(At::Past(50)));
+                    w.request_branch(BranchRequest::Rewind(BranchPoint::Past(50)));
                 },
             ),
             Step::new(
                 "both volumes were written; forward again",
-                |w| w.is_done() && w.acked_by_newest() > 50 && w.has_zombie(),
+                |w| w.branch_is_done() && w.acked_by_newest() > 50 && w.has_zombie(),
                 |w| w.undo_rewind(),
             ),
             Step::new(

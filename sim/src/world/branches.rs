@@ -6,10 +6,10 @@ use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::region::{RegionChange, Upstream};
 use sextant_redo::{Copying, Lsn, PgId, SegmentId, VolumeId};
 
-use super::line::{Ground, Line};
+use super::line::{BranchBase, VolumeRecord};
 use super::phases::Phase;
 use super::{Failure, Run, World};
-use crate::archive::at_once;
+use crate::archive::expect_ready;
 use crate::invariants::{Checked, Violation};
 use crate::meta::{CLUSTER, MetaReply, MetaRequest, NAME};
 use crate::mutant::Mutant;
@@ -23,7 +23,7 @@ const ACTS: u64 = 15;
 
 /// The point at which to branch the volume under test.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum At {
+pub(crate) enum BranchPoint {
     /// The current VDL. The operator waits until it is archived.
     Now,
     /// The end of the second at this percentage of the archived time span.
@@ -32,11 +32,11 @@ pub(crate) enum At {
 
 /// An operation that the simulated operator wants to perform.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Wish {
-    Clone(At, Copying),
-    Rewind(At),
+pub(crate) enum BranchRequest {
+    Clone(BranchPoint, Copying),
+    Rewind(BranchPoint),
     /// Create a follower volume. It shares the storage nodes, which are unaware of regions.
-    Follow(At),
+    Follow(BranchPoint),
 }
 
 pub(super) fn unreadable(error: &VolumeHistoryError) -> Violation {
@@ -45,12 +45,12 @@ pub(super) fn unreadable(error: &VolumeHistoryError) -> Violation {
 
 impl World {
     /// Requests an operation, which the operator performs as soon as the archive allows.
-    pub(crate) fn wish(&mut self, wish: Wish) {
-        self.wish = Some((wish, self.played().vdl));
+    pub(crate) fn request_branch(&mut self, wish: BranchRequest) {
+        self.wish = Some((wish, self.tested_volume().vdl));
     }
 
     /// Whether the requested branch operation has completed.
-    pub(crate) fn is_done(&self) -> bool {
+    pub(crate) fn branch_is_done(&self) -> bool {
         self.wish.is_none()
     }
 
@@ -65,19 +65,21 @@ impl World {
         }
         let Some((wish, goal)) = self.wish else { return Ok(()) };
         let (at, copying) = match wish {
-            Wish::Clone(at, copying) => (at, copying),
-            Wish::Rewind(at) | Wish::Follow(at) => (at, Copying::All),
+            BranchRequest::Clone(at, copying) => (at, copying),
+            BranchRequest::Rewind(at) | BranchRequest::Follow(at) => (at, Copying::All),
         };
-        let history = match at_once(VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume))) {
+        let history = match expect_ready(VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume))) {
             Err(VolumeHistoryError::Unknown { .. }) => return Ok(()),
             history => history.map_err(|error| unreadable(&error))?,
         };
         let point = match (at, history.seconds()) {
-            (At::Now, _) => at_once(history.newest_point()).map(|point| (point >= goal).then_some(point)),
-            (At::Past(share), Some([first, last])) => {
-                at_once(history.point_at(first + (last - first) * share / 100)).map(Some)
+            (BranchPoint::Now, _) => {
+                expect_ready(history.newest_point()).map(|point| (point >= goal).then_some(point))
             }
-            (At::Past(_), None) => Ok(None),
+            (BranchPoint::Past(share), Some([first, last])) => {
+                expect_ready(history.point_at(first + (last - first) * share / 100)).map(Some)
+            }
+            (BranchPoint::Past(_), None) => Ok(None),
         };
         let point = match point {
             // This can happen after a clock jump.
@@ -85,21 +87,24 @@ impl World {
             point => point.map_err(|error| unreadable(&error))?,
         };
         let Some(point) = point.filter(|point| *point > Lsn::ZERO) else { return Ok(()) };
-        let Some(ground) = self.ground_at(&history, point, copying)? else { return Ok(()) };
+        let Some(ground) = self.branch_base_at(&history, point, copying)? else { return Ok(()) };
         if self.mutant != Some(Mutant::OriginNotKept) {
             let mark =
                 keep(&archive.objects, (CLUSTER, self.meta.volume), point, self.archivist.bits(), "a branch");
-            at_once(mark).map_err(|error| unreadable(&error.into()))?;
+            expect_ready(mark).map_err(|error| unreadable(&error.into()))?;
         }
         self.make(wish, ground);
         Ok(())
     }
 
     fn draw_wish(&mut self) {
-        let at =
-            if self.archivist.percent(40) { At::Now } else { At::Past(self.archivist.below(100) as u32) };
+        let at = if self.archivist.percent(40) {
+            BranchPoint::Now
+        } else {
+            BranchPoint::Past(self.archivist.below(100) as u32)
+        };
         match self.archivist.below(10) {
-            _ if self.played().source.is_some() => {
+            _ if self.tested_volume().source.is_some() => {
                 if self.archivist.percent(30) {
                     self.promote();
                 }
@@ -108,18 +113,18 @@ impl World {
             3 | 4 if self.lines.len() > 1 => self.drop_others(),
             _ if self.lines.len() == VOLUMES_MAX => {}
             // A volume that has pages from an origin cannot be followed.
-            0..3 if self.played().ground.is_none() => self.wish(Wish::Follow(at)),
-            0..5 => self.wish(Wish::Clone(at, Copying::OnWrite)),
-            5 => self.wish(Wish::Clone(at, Copying::All)),
-            _ => self.wish(Wish::Rewind(at)),
+            0..3 if self.tested_volume().ground.is_none() => self.request_branch(BranchRequest::Follow(at)),
+            0..5 => self.request_branch(BranchRequest::Clone(at, Copying::OnWrite)),
+            5 => self.request_branch(BranchRequest::Clone(at, Copying::All)),
+            _ => self.request_branch(BranchRequest::Rewind(at)),
         }
     }
 
     /// Creates the volume. If too few storage nodes are alive, that fails and is retried later.
-    fn make(&mut self, wish: Wish, ground: Ground) {
+    fn make(&mut self, wish: BranchRequest, ground: BranchBase) {
         let Some(from) = self.meta.info() else { return };
         let (name, origin) = (format!("{NAME}-{}", self.lines.len()), ground.origin.clone());
-        let (request, line) = if let Wish::Follow(_) = wish {
+        let (request, line) = if let BranchRequest::Follow(_) = wish {
             let follows = Upstream {
                 cluster: CLUSTER,
                 volume: from.id,
@@ -129,18 +134,18 @@ impl World {
                 begins: Some(origin.lsn),
                 ends: false,
             };
-            let line = Line { source: Some((from.id, origin.lsn)), ..Line::default() };
+            let line = VolumeRecord { source: Some((from.id, origin.lsn)), ..VolumeRecord::default() };
             (MetaRequest::CreateFollower { name, follows }, line)
         } else {
-            (MetaRequest::CreateBranch { name, origin }, Line::on(ground))
+            (MetaRequest::CreateBranch { name, origin }, VolumeRecord::for_branch(ground))
         };
         let Some(MetaReply::Volume(made)) = self.command(from.id, request) else { return };
         self.lines.insert(made.id, line);
         self.left = None;
         match wish {
-            Wish::Rewind(_) => return self.exchange(made.id),
-            Wish::Clone(..) => self.stats.cloned += 1,
-            Wish::Follow(_) => self.stats.followed += 1,
+            BranchRequest::Rewind(_) => return self.exchange(made.id),
+            BranchRequest::Clone(..) => self.stats.cloned += 1,
+            BranchRequest::Follow(_) => self.stats.followed += 1,
         }
         self.go_on_with(made.id);
     }
@@ -169,7 +174,7 @@ impl World {
 
     /// Promotes the volume under test if it is a follower.
     pub(crate) fn promote(&mut self) {
-        if self.played().source.is_some() {
+        if self.tested_volume().source.is_some() {
             self.command(self.meta.volume, MetaRequest::Region(RegionChange::Promote));
         }
     }
@@ -220,7 +225,7 @@ impl World {
 
     /// Returns the number of commits that the newest writer of the volume under test has acknowledged.
     pub(crate) fn acked_by_newest(&self) -> usize {
-        let model = &self.played().model;
+        let model = &self.tested_volume().model;
         let newest = model.openings.last().map(|opening| opening.epoch);
         let own = model.commits.values().rev().take_while(|commit| Some(commit.epoch) == newest);
         own.filter(|commit| commit.acked).count()
@@ -229,7 +234,7 @@ impl World {
     /// Returns how many of its source's recoveries the follower's durable log has passed, or `None` until it has all pages and
     /// some log.
     pub(crate) fn leaps_followed(&self) -> Option<usize> {
-        let (line, (source, begins)) = (self.played(), self.played().source?);
+        let (line, (source, begins)) = (self.tested_volume(), self.tested_volume().source?);
         let openings = self.lines[&source].model.openings.iter();
         (line.vdl > begins)
             .then(|| openings.filter(|opening| (begins..line.vdl).contains(&opening.base)).count())
@@ -237,24 +242,26 @@ impl World {
 
     /// Whether the follower has all the log that its source had three ticks ago.
     pub(crate) fn follows_closely(&self) -> bool {
-        let before =
-            self.played().source.and_then(|(source, _)| self.lines[&source].moments.iter().nth_back(2));
-        before.is_some_and(|(_, vdl)| self.played().vdl >= *vdl)
+        let before = self
+            .tested_volume()
+            .source
+            .and_then(|(source, _)| self.lines[&source].moments.iter().nth_back(2));
+        before.is_some_and(|(_, vdl)| self.tested_volume().vdl >= *vdl)
     }
 
     /// Whether the volume under test has written log of its own, so that it is not a follower.
     pub(crate) fn is_promoted(&self) -> bool {
-        self.played().source.is_none()
+        self.tested_volume().source.is_none()
     }
 
     /// Restores the volume into a new cluster from the archive alone, and continues the run there.
     pub(super) fn restored(self, found: Run) -> Run {
         let (at, Some(archive)) = (self.schedule.now(), self.archive.clone()) else { return found };
-        let points = self.played().model.points();
-        let history = at_once(VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume)));
+        let points = self.tested_volume().model.points();
+        let history = expect_ready(VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume)));
         // Choose a point that has later commits after it.
         let (Some(point), Ok(history)) = (points.get(points.len() * 2 / 3), history) else { return found };
-        let ground = match self.ground_at(&history, *point, Copying::All) {
+        let ground = match self.branch_base_at(&history, *point, Copying::All) {
             Ok(Some(ground)) => ground,
             Ok(None) => return found,
             Err(violation) => return Run { failure: Some(Failure { violation, at }), ..found },

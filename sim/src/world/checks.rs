@@ -8,7 +8,7 @@ use super::phases::Phase;
 use super::{Process, World};
 use crate::invariants::i02_points::{self, Points};
 use crate::invariants::i08_membership::{self, Membership};
-use crate::invariants::i10_metadata::{self, Asked, Said};
+use crate::invariants::i10_metadata::{self, EpochOperation, ObservedEpoch};
 use crate::invariants::i12_currency::{FirstAck, Proof};
 use crate::invariants::{
     Checked, i01_durability, i03_fencing, i04_page_truth, i06_no_lie, i07_order, i09_garbage, i12_currency,
@@ -16,19 +16,19 @@ use crate::invariants::{
 };
 use crate::meta::{MetaReply, node_at};
 use crate::model::{NEWEST, Opening};
-use crate::writer::{Out, ReadKind};
+use crate::writer::{ReadKind, WriterOutput};
 
 /// A volume, and the epoch of its writer.
 type Writing = (VolumeId, VolumeEpoch);
 
 impl World {
     /// Checks one event that writer `number` reports.
-    pub(super) fn told(&mut self, number: usize, out: &Out) -> Checked {
+    pub(super) fn check_writer_event(&mut self, number: usize, out: &WriterOutput) -> Checked {
         let Some(process) = self.writers.get(&number) else { return Ok(()) };
         let (volume, epoch) = (process.writer.volume, process.writer.epoch);
         match out {
-            Out::Opened { vdl, base } => self.opened(number, (volume, epoch), *vdl, *base),
-            Out::Logged { first, cpl, changes } => {
+            WriterOutput::Opened { vdl, base } => self.opened(number, (volume, epoch), *vdl, *base),
+            WriterOutput::Logged { first, cpl, changes } => {
                 self.stats.logged += 1;
                 i03_fencing::allocation_is_disjoint(&self.lines[&volume].model, epoch, *first, *cpl)?;
                 let pages_per_pg = self.profile.pages_per_pg;
@@ -37,16 +37,18 @@ impl World {
                 line.source = None;
                 Ok(())
             }
-            Out::Copied { changes } => self.copied((volume, epoch), changes),
-            Out::Again { reach } => {
+            WriterOutput::Copied { changes } => self.copied((volume, epoch), changes),
+            WriterOutput::Reopen { reach } => {
                 if number == self.current {
                     self.again = Some((process.writer.instance, *reach));
                 }
                 Ok(())
             }
-            Out::Points { vcl, vdl } => self.moved(number, (volume, epoch), Points { vcl: *vcl, vdl: *vdl }),
-            Out::Acked { cpl } => self.acked(number, (volume, epoch), *cpl),
-            Out::Served { page, read_point, image } => {
+            WriterOutput::Points { vcl, vdl } => {
+                self.moved(number, (volume, epoch), Points { vcl: *vcl, vdl: *vdl })
+            }
+            WriterOutput::Acked { cpl } => self.acked(number, (volume, epoch), *cpl),
+            WriterOutput::Served { page, read_point, image } => {
                 let image = i06_no_lie::page_is_sealed(*page, image)?;
                 let vdl = self.writers.get(&number).map_or(Lsn::ZERO, |p| p.points.vdl);
                 i07_order::reads_stay_at_or_below_vdl(*read_point, vdl)?;
@@ -59,13 +61,13 @@ impl World {
                     &image,
                 )
             }
-            Out::Read { page, since, at, image, kind } => {
+            WriterOutput::Read { page, since, at, image, kind } => {
                 let vdl = self.writers.get(&number).map_or(Lsn::ZERO, |p| p.points.vdl);
                 let span = (*since, at.unwrap_or(vdl));
                 match self.lines[&volume].ground.as_ref().filter(|ground| image.lsn() <= ground.origin.lsn) {
                     Some(ground) => {
                         let origin = ground.pages.get(page);
-                        i15_branches::page_is_its_origins(
+                        i15_branches::page_matches_origin(
                             &self.lines[&volume].model,
                             epoch,
                             *page,
@@ -88,23 +90,23 @@ impl World {
                 }
                 Ok(())
             }
-            Out::Refused { read_point, floor, error } => {
-                i09_garbage::refusal_passes(*read_point, *floor, error)
+            WriterOutput::Refused { read_point, floor, error } => {
+                i09_garbage::read_refusal_is_transient(*read_point, *floor, error)
             }
-            Out::Asked { statement } => {
+            WriterOutput::ConfirmationRequested { statement } => {
                 let now = self.schedule.now();
                 if let Some(process) = self.writers.get_mut(&number) {
                     process.statements.insert(*statement, now);
                 }
                 Ok(())
             }
-            Out::Newest { statement } => self.reads_newest(number, (volume, epoch), *statement),
-            Out::Heard { vdl } => {
+            WriterOutput::Newest { statement } => self.reads_newest(number, (volume, epoch), *statement),
+            WriterOutput::ReplicaAdvanced { vdl } => {
                 let Some(process) = self.writers.get_mut(&number) else { return Ok(()) };
                 let before = std::mem::replace(&mut process.points, Points { vcl: *vdl, vdl: *vdl });
-                i13_replicas::told_what_is_durable(&self.lines[&volume].model, epoch, before.vdl, *vdl)
+                i13_replicas::replica_vdl_is_valid(&self.lines[&volume].model, epoch, before.vdl, *vdl)
             }
-            Out::Cached { page, applied, image } => {
+            WriterOutput::Cached { page, applied, image } => {
                 self.stats.pages += 1;
                 i13_replicas::cached_page_is_its_log(
                     &self.lines[&volume].model,
@@ -114,16 +116,16 @@ impl World {
                     image,
                 )
             }
-            Out::Unfit { page, error } => i13_replicas::log_fits(*page, error),
-            Out::Ended { why } => {
+            WriterOutput::ApplyFailed { page, error } => i13_replicas::log_fits(*page, error),
+            WriterOutput::Ended { why } => {
                 self.note(|_| format!("writer {number} ends: {why}"));
                 Ok(())
             }
-            Out::Dial { .. }
-            | Out::Frame { .. }
-            | Out::Close { .. }
-            | Out::ToMeta { .. }
-            | Out::Timer { .. } => Ok(()),
+            WriterOutput::Dial { .. }
+            | WriterOutput::Frame { .. }
+            | WriterOutput::Close { .. }
+            | WriterOutput::ToMeta { .. }
+            | WriterOutput::Timer { .. } => Ok(()),
         }
     }
 
@@ -198,7 +200,12 @@ impl World {
     }
 
     /// Checks that the epoch in a metadata response to writer `number` is consistent with all earlier responses.
-    pub(super) fn heard(&mut self, number: usize, id: u64, reply: &Result<MetaReply, MetaError>) -> Checked {
+    pub(super) fn check_meta_reply(
+        &mut self,
+        number: usize,
+        id: u64,
+        reply: &Result<MetaReply, MetaError>,
+    ) -> Checked {
         let Some((sent, mut volume)) = self.asked.remove(&(number, id)) else { return Ok(()) };
         match (reply, self.writers.get_mut(&number)) {
             (Ok(MetaReply::Volume(info)), _) => volume = Some(info.id),
@@ -209,15 +216,15 @@ impl World {
         }
         let Some(volume) = volume else { return Ok(()) };
         let said = match reply {
-            Ok(MetaReply::Granted(grant)) => Said::Granted(grant.epoch),
-            Ok(MetaReply::Renewed(epoch)) => Said::Current(*epoch),
-            Ok(MetaReply::Volume(info)) => Said::Current(info.epoch),
-            Err(MetaError::Fenced { current }) => Said::Current(*current),
+            Ok(MetaReply::Granted(grant)) => ObservedEpoch::Granted(grant.epoch),
+            Ok(MetaReply::Renewed(epoch)) => ObservedEpoch::Current(*epoch),
+            Ok(MetaReply::Volume(info)) => ObservedEpoch::Current(info.epoch),
+            Err(MetaError::Fenced { current }) => ObservedEpoch::Current(*current),
             Ok(MetaReply::Done) | Err(_) => return Ok(()),
         };
-        let asked = Asked { sent, answered: self.schedule.now(), said };
+        let asked = EpochOperation { sent, answered: self.schedule.now(), said };
         let epochs = &mut self.line_mut(volume).epochs;
-        i10_metadata::fits(epochs, &asked)?;
+        i10_metadata::consistent_with_earlier(epochs, &asked)?;
         epochs.push(asked);
         Ok(())
     }
@@ -227,7 +234,7 @@ impl World {
         let Some(info) = self.meta.info() else { return Ok(()) };
         for pg in &info.pgs {
             let now = Membership::of(pg);
-            match self.played().memberships.get(&pg.pg) {
+            match self.tested_volume().memberships.get(&pg.pg) {
                 Some(before) if *before == now => continue,
                 Some(before) => i08_membership::step_is_sound(before, &now)?,
                 None => {}
@@ -264,7 +271,7 @@ impl World {
             let counts = |m: &&sextant_meta::Member| pg.replacements.iter().all(|r| r.new != m.node);
             let kinds: Vec<_> = pg.members.iter().filter(counts).map(|m| (m.node, m.kind)).collect();
             i09_garbage::tails_spare_full_segments(&kinds, &states)?;
-            i03_fencing::copies_know_one_opening(info.epoch, &states)?;
+            i03_fencing::copies_agree_on_truncations(info.epoch, &states)?;
         }
         Ok(())
     }

@@ -4,7 +4,7 @@
 //!
 //! [`Profile::impaired_max`]: crate::profile::Profile::impaired_max
 
-use super::network::{Cut, MetaCut};
+use super::network::{MetaCut, NetworkPartition};
 use super::phases::Phase;
 use super::{Clocked, Event, World};
 use crate::clock::Clock;
@@ -18,13 +18,13 @@ impl World {
     fn is_impaired(&self, node: usize) -> bool {
         let n = &self.nodes[node];
         let away = !n.up || n.resume_at > self.schedule.now() || self.network.is_cut(node);
-        away || n.disk.is_failing() || self.is_liar(node) || self.is_stranded(node)
+        away || n.disk.is_failing() || self.has_faulty_disk(node) || self.is_stranded(node)
     }
 
     /// Whether the node has the faulty disk, which counts as impaired as soon as it can lose data.
-    fn is_liar(&self, node: usize) -> bool {
+    fn has_faulty_disk(&self, node: usize) -> bool {
         let lies = self.profile.lost_writes_ppm > 0 || self.profile.misdirected_ppm > 0;
-        node == self.liar && (lies || self.nodes[node].disk.is_damaged())
+        node == self.faulty_node && (lies || self.nodes[node].disk.is_damaged())
     }
 
     /// Whether the node has a copy that cannot catch up from its intact peers' log, because it is new or was down for too long.
@@ -54,7 +54,7 @@ impl World {
     /// Whether a disk fault may have affected the node.
     pub(super) fn may_be_damaged(&self, node: usize) -> bool {
         let reads = self.profile.reliability;
-        reads.read_errors_ppm > 0 || reads.read_flips_ppm > 0 || self.is_liar(node)
+        reads.read_errors_ppm > 0 || reads.read_flips_ppm > 0 || self.has_faulty_disk(node)
     }
 
     /// Returns how many more nodes may be impaired.
@@ -128,8 +128,8 @@ impl World {
                 Some("full disk")
             }
             Fault::Rot => {
-                let allowed = self.is_liar(self.liar) || self.budget() > 0;
-                (allowed && self.nodes[self.liar].disk.rot()).then_some("bit rot")
+                let allowed = self.has_faulty_disk(self.faulty_node) || self.budget() > 0;
+                (allowed && self.nodes[self.faulty_node].disk.rot()).then_some("bit rot")
             }
             Fault::WriterKill => {
                 self.writers.remove(&self.current)?;
@@ -138,7 +138,7 @@ impl World {
             Fault::Zombie => self.zombie().map(|()| "zombie writer"),
             Fault::WriterPause => {
                 let length = self.pause_time();
-                self.stand_still(length).map(|()| "writer pause")
+                self.pause_current_writer(length).map(|()| "writer pause")
             }
             Fault::WriterKillOpening => {
                 self.writers.remove(&self.current)?;
@@ -252,13 +252,13 @@ impl World {
     /// Pauses the writer and starts another one. The first writer resumes later.
     fn zombie(&mut self) -> Option<()> {
         let length = SECOND + self.pause_time();
-        self.stand_still(length)?;
+        self.pause_current_writer(length)?;
         self.start_other_writer();
         Some(())
     }
 
     /// Pauses the writer for `length`.
-    pub(super) fn stand_still(&mut self, length: Time) -> Option<()> {
+    pub(super) fn pause_current_writer(&mut self, length: Time) -> Option<()> {
         let until = self.schedule.now() + length;
         self.writers.get_mut(&self.current)?.writer.resume_at = until;
         self.schedule.at(until, Event::EndPause);
@@ -272,7 +272,7 @@ impl World {
     }
 
     fn cut_off(&mut self, nodes: Vec<usize>, to: bool, from: bool, time: Time) {
-        let cut = self.network.cut(Cut { nodes: nodes.into_iter().collect(), to, from });
+        let cut = self.network.cut(NetworkPartition { nodes: nodes.into_iter().collect(), to, from });
         self.schedule.after(time, Event::EndCut(cut));
     }
 

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use sextant_history::list::{ABOUT_FORMAT, About, List, newest};
+use sextant_history::list::{ABOUT_FORMAT, List, VolumeDescription, newest};
 use sextant_history::name::{Group, ObjectName};
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::VolumeInfo;
@@ -12,9 +12,9 @@ use sextant_redo::{Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 use super::World;
 use super::branches::unreadable;
-use super::network::Asker;
+use super::network::Requester;
 use super::phases::Phase;
-use crate::archive::{Delay, SimArchive, at_once};
+use crate::archive::{Delay, SimArchive, expect_ready};
 use crate::invariants::{Checked, Violation};
 use crate::meta::{CLUSTER, node_at};
 use crate::mutant::Mutant;
@@ -31,7 +31,7 @@ pub(super) fn group(volume: VolumeId, pg: PgId) -> Group {
 
 /// Returns a group's newest archive list.
 pub(super) fn list_of(archive: &SimArchive, volume: VolumeId, pg: PgId) -> Result<Option<List>, Violation> {
-    let found = at_once(newest::<List>(&archive.objects, &group(volume, pg)));
+    let found = expect_ready(newest::<List>(&archive.objects, &group(volume, pg)));
     let found = found.map_err(|error| Violation { invariant: "I14", what: error.to_string() })?;
     Ok(found.map(|found| found.document))
 }
@@ -60,15 +60,15 @@ impl World {
         for (volume, pg) in infos.iter().flat_map(|info| info.pgs.iter().map(|pg| (info.id, pg))) {
             let segment = SegmentId { volume, pg: pg.pg };
             for node in pg.members.iter().map(|member| node_at(member.addr)) {
-                self.deliver(Asker::Node(node), node, UNHEARD, Request::Archive { segment })?;
+                self.deliver(Requester::Node(node), node, UNHEARD, Request::Archive { segment })?;
             }
         }
         Ok(())
     }
 
     /// Returns the volume description that archivers store in the archive.
-    pub(super) fn about(&self, info: &VolumeInfo) -> About {
-        About {
+    pub(super) fn about(&self, info: &VolumeInfo) -> VolumeDescription {
+        VolumeDescription {
             format: ABOUT_FORMAT,
             name: info.name.clone(),
             geometry: info.geometry,
@@ -82,7 +82,7 @@ impl World {
     pub(super) fn has_archived(&self, epoch: VolumeEpoch, vdl: Lsn) -> Result<bool, Violation> {
         let Some(archive) = &self.archive else { return Ok(true) };
         for pg in self.meta.info().iter().flat_map(|info| &info.pgs) {
-            let last = self.played().model.last_record(pg.pg, vdl, epoch);
+            let last = self.tested_volume().model.last_record(pg.pg, vdl, epoch);
             let archived = list_of(archive, self.meta.volume, pg.pg)?.map_or(Lsn::ZERO, |list| list.archived);
             if archived < last {
                 return Ok(false);
@@ -92,7 +92,7 @@ impl World {
         let newest = async {
             VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume)).await?.newest_point().await
         };
-        match at_once(newest) {
+        match expect_ready(newest) {
             Ok(point) => Ok(point >= vdl),
             Err(VolumeHistoryError::Unknown { .. }) => Ok(true),
             Err(error) => Err(unreadable(&error)),
@@ -112,23 +112,27 @@ impl World {
 
     /// Returns the node that archives group 0.
     pub(crate) fn keeper(&self) -> Option<usize> {
-        let keeper = self.played().list.as_ref()?.keeper;
+        let keeper = self.tested_volume().list.as_ref()?.keeper;
         self.meta.nodes.iter().position(|node| *node == keeper)
     }
 
     /// Returns the number of merged archive runs of group 0.
     pub(crate) fn folded_runs(&self) -> usize {
-        self.played().list.iter().flat_map(|list| &list.runs).filter(|run| run.folds > 0).count()
+        self.tested_volume().list.iter().flat_map(|list| &list.runs).filter(|run| run.folds > 0).count()
     }
 
     /// Returns the start LSN of the oldest retained archive run of group 0.
     pub(crate) fn first_run(&self) -> Lsn {
-        self.played().list.as_ref().and_then(|list| list.runs.first()).map_or(Lsn::ZERO, |run| run.from)
+        self.tested_volume()
+            .list
+            .as_ref()
+            .and_then(|list| list.runs.first())
+            .map_or(Lsn::ZERO, |run| run.from)
     }
 
     /// Returns the last archived LSN of group 0.
     pub(crate) fn archived(&self) -> Lsn {
-        self.played().list.as_ref().map_or(Lsn::ZERO, |list| list.archived)
+        self.tested_volume().list.as_ref().map_or(Lsn::ZERO, |list| list.archived)
     }
 
     /// Holds back the next list upload, or releases it if `delays` is false.

@@ -8,13 +8,13 @@ use sextant_redo::{Lsn, Origin, Page, PageId, PgId, VolumeId};
 
 use super::World;
 use crate::invariants::i08_membership::Membership;
-use crate::invariants::i10_metadata::Asked;
+use crate::invariants::i10_metadata::EpochOperation;
 use crate::invariants::i12_currency::FirstAck;
 use crate::model::Model;
 
 /// The origin and initial pages of a branch.
 #[derive(Debug)]
-pub(super) struct Ground {
+pub(super) struct BranchBase {
     pub(super) origin: Origin,
     /// The origin's pages at the branch point, each verified against its model. Missing pages were never written.
     pub(super) pages: BTreeMap<PageId, Page>,
@@ -22,9 +22,9 @@ pub(super) struct Ground {
 
 /// The model and observed history of one volume.
 #[derive(Default)]
-pub(super) struct Line {
+pub(super) struct VolumeRecord {
     pub(super) model: Model,
-    pub(super) ground: Option<Ground>,
+    pub(super) ground: Option<BranchBase>,
     /// The source volume and start LSN of a follower, until it writes log of its own.
     pub(super) source: Option<(VolumeId, Lsn)>,
     /// The highest VDL that a writer has reported.
@@ -34,19 +34,19 @@ pub(super) struct Line {
     /// The newest archive list of group 0 at the last check.
     pub(super) list: Option<List>,
     /// The metadata responses that revealed this volume's epoch.
-    pub(super) epochs: Vec<Asked>,
+    pub(super) epochs: Vec<EpochOperation>,
     /// The first acknowledgement of each writer.
     pub(super) first_acks: Vec<FirstAck>,
     /// The last observed membership of each group.
     pub(super) memberships: BTreeMap<PgId, Membership>,
 }
 
-impl Line {
+impl VolumeRecord {
     /// Creates the record of a branch that starts from `ground`.
-    pub(super) fn on(ground: Ground) -> Line {
+    pub(super) fn for_branch(ground: BranchBase) -> VolumeRecord {
         let mut model = Model::default();
         model.begins(ground.origin.lsn);
-        Line { model, vdl: ground.origin.lsn, ground: Some(ground), ..Line::default() }
+        VolumeRecord { model, vdl: ground.origin.lsn, ground: Some(ground), ..VolumeRecord::default() }
     }
 
     /// Returns the LSN at which the volume's own log begins.
@@ -62,11 +62,11 @@ impl Line {
 
 impl World {
     /// Returns the record of the volume under test.
-    pub(super) fn played(&self) -> &Line {
+    pub(super) fn tested_volume(&self) -> &VolumeRecord {
         &self.lines[&self.meta.volume]
     }
 
-    pub(super) fn line_mut(&mut self, volume: VolumeId) -> &mut Line {
+    pub(super) fn line_mut(&mut self, volume: VolumeId) -> &mut VolumeRecord {
         self.lines.get_mut(&volume).expect("every volume has a line from its creation on")
     }
 }

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use sextant_redo::wire::{Reply, Request};
 use sextant_segment_store::core::Ticket;
 
-use super::network::Asker;
+use super::network::Requester;
 use super::{Event, World};
 use crate::disk::Crash;
 use crate::invariants::Checked;
@@ -41,15 +41,15 @@ pub(super) enum ToWriter {
 }
 
 /// The messages in flight in one direction of a connection.
-struct Way<T> {
+struct LinkQueue<T> {
     waiting: VecDeque<T>,
     /// The arrival time of the last queued message.
     last: Time,
 }
 
-impl<T> Default for Way<T> {
-    fn default() -> Way<T> {
-        Way { waiting: VecDeque::new(), last: 0 }
+impl<T> Default for LinkQueue<T> {
+    fn default() -> LinkQueue<T> {
+        LinkQueue { waiting: VecDeque::new(), last: 0 }
     }
 }
 
@@ -59,8 +59,8 @@ pub(super) struct Link {
     pub(super) node: usize,
     /// The node's incarnation when it accepted the connection. A later incarnation does not know the connection.
     life: u64,
-    to_node: Way<ToNode>,
-    to_writer: Way<ToWriter>,
+    to_node: LinkQueue<ToNode>,
+    to_writer: LinkQueue<ToWriter>,
     is_closing: bool,
     is_broken: bool,
 }
@@ -101,7 +101,7 @@ impl World {
         let accepted = self.nodes[node].up;
         if accepted {
             let life = self.nodes[node].life;
-            let (to_node, to_writer) = (Way::default(), Way::default());
+            let (to_node, to_writer) = (LinkQueue::default(), LinkQueue::default());
             self.links.insert(
                 link,
                 Link { writer, node, life, to_node, to_writer, is_closing: false, is_broken: false },
@@ -157,11 +157,11 @@ impl World {
                     {
                         self.with_writer(writer, |_, _, _, _| ())?;
                     }
-                    self.deliver(Asker::Writer(link), to.unwrap_or(node), id, request)
+                    self.deliver(Requester::Writer(link), to.unwrap_or(node), id, request)
                 }
                 Some(ToNode::Close) => {
                     self.links.remove(&link);
-                    self.nodes[node].disconnect(Asker::Writer(link).connection());
+                    self.nodes[node].disconnect(Requester::Writer(link).connection());
                     Ok(())
                 }
                 None => Ok(()),
@@ -171,7 +171,9 @@ impl World {
                 Ok(())
             }
             Direction::ToWriter => match known.to_writer.waiting.pop_front() {
-                Some(ToWriter::Reply { node, id, reply }) => self.hear(writer, link, (node, id, reply)),
+                Some(ToWriter::Reply { node, id, reply }) => {
+                    self.deliver_reply(writer, link, (node, id, reply))
+                }
                 Some(ToWriter::Reset) => {
                     self.links.remove(&link);
                     self.with_writer(writer, |w, _, _, _| w.on_reset(link))
@@ -188,7 +190,7 @@ impl World {
         known.is_broken = true;
         let node = known.node;
         if self.nodes[node].life == known.life {
-            self.nodes[node].disconnect(Asker::Writer(link).connection());
+            self.nodes[node].disconnect(Requester::Writer(link).connection());
         }
         let at = (self.schedule.now() + MS).max(known.to_writer.last + 1);
         known.to_writer.last = at;

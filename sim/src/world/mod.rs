@@ -47,7 +47,7 @@ use crate::clock::Clock;
 use crate::disk::Reliability;
 use crate::invariants::i02_points::Points;
 use crate::invariants::{Checked, Violation};
-use crate::meta::{Meta, MetaReply, Question};
+use crate::meta::{Meta, MetaCall, MetaReply};
 use crate::mutant::Mutant;
 use crate::node::{NodeOut, StorageNode};
 use crate::profile::{ARCHIVES, Profile, REPLICAS};
@@ -55,14 +55,14 @@ use crate::rng::Rng;
 use crate::scenario::{Scenario, Step};
 use crate::schedule::{MS, SECOND, Schedule, Time};
 use crate::stats::Stats;
-use crate::writer::{Out, Timer, Writer};
-pub(crate) use branches::{At, Wish};
-use line::{Ground, Line};
+use crate::writer::{Timer, Writer, WriterOutput};
+pub(crate) use branches::{BranchPoint, BranchRequest};
+use line::{BranchBase, VolumeRecord};
 use links::{Direction, Link};
-use network::{Asker, MetaCut, Network};
+use network::{MetaCut, Network, Requester};
 use phases::Phase;
 use replicas::Following;
-use stage::Stage;
+use stage::ScriptState;
 
 /// An invariant violation and the time at which it was detected.
 #[derive(Debug, Clone)]
@@ -93,7 +93,7 @@ enum Event {
     Dial { writer: usize, link: u64, node: usize },
     Dialed { writer: usize, link: u64, accepted: bool },
     Arrive { link: u64, direction: Direction },
-    ToMeta { writer: usize, id: u64, request: Question },
+    ToMeta { writer: usize, id: u64, request: MetaCall },
     FromMeta { writer: usize, id: u64, reply: Result<MetaReply, MetaError> },
     Node { node: usize, life: u64, number: u64 },
     Start { node: usize },
@@ -154,9 +154,9 @@ pub(crate) struct World {
     archivist: Rng,
     archive: Option<Rc<SimArchive>>,
     /// The record of every volume created in the run.
-    lines: BTreeMap<VolumeId, Line>,
+    lines: BTreeMap<VolumeId, VolumeRecord>,
     /// The operator's pending request, and the LSN that the archive must reach for it.
-    wish: Option<(Wish, Lsn)>,
+    wish: Option<(BranchRequest, Lsn)>,
     /// The volume that had the name before the last rewind.
     left: Option<VolumeId>,
     /// The instance whose writer exited in order to reopen the volume, and the LSN up to which it needs room for records.
@@ -171,7 +171,7 @@ pub(crate) struct World {
     lose_grant: bool,
     /// The number of further responses after which the recovering writer is killed.
     opening_dies: Option<u64>,
-    stage: Stage,
+    stage: ScriptState,
     /// Running writers by number; numbers are not reused.
     writers: BTreeMap<usize, Process>,
     next_writer: usize,
@@ -182,7 +182,7 @@ pub(crate) struct World {
     links: BTreeMap<u64, Link>,
     phase: Phase,
     /// The node whose disk may be faulty.
-    liar: usize,
+    faulty_node: usize,
     stats: Stats,
     hash: u64,
     last_ack: Time,
@@ -196,7 +196,7 @@ pub(crate) struct World {
     pages_left: u64,
     tracing: bool,
     trace: Vec<String>,
-    outs: Vec<Out>,
+    outs: Vec<WriterOutput>,
     node_outs: Vec<NodeOut>,
 }
 
@@ -210,7 +210,7 @@ const TRACE_LINES: usize = 4_000;
 pub fn run(seed: u64, mutant: Option<Mutant>, tracing: bool) -> Run {
     let mut rng = Rng::new(seed);
     let profile = Profile::of_seed(seed, &mut rng);
-    to_the_last(World::new(seed, rng, profile, mutant, tracing, None))
+    run_with_restore(World::new(seed, rng, profile, mutant, tracing, None))
 }
 
 /// Plays a scenario.
@@ -221,11 +221,11 @@ pub fn play(scenario: &Scenario, mutant: Option<Mutant>, tracing: bool) -> Run {
     let mut world = World::new(0, Rng::new(0), profile, mutant, tracing, None);
     world.stage.steps = (scenario.steps)().into();
     world.script = Some(scenario.steps);
-    to_the_last(world)
+    run_with_restore(world)
 }
 
 /// Runs the world to its end and then, if the profile has a restore, runs the restored volume to its end.
-fn to_the_last(world: World) -> Run {
+fn run_with_restore(world: World) -> Run {
     let (found, world) = to_end(world);
     if world.profile.restores && found.failure.is_none() { world.restored(found) } else { found }
 }
@@ -251,7 +251,7 @@ impl World {
         profile: Profile,
         mutant: Option<Mutant>,
         tracing: bool,
-        restored: Option<(Ground, Rc<SimArchive>)>,
+        restored: Option<(BranchBase, Rc<SimArchive>)>,
     ) -> World {
         let geometry = Geometry { pages_per_pg: profile.pages_per_pg };
         let clocks = std::array::from_fn(|_| Clock::ahead(rng.below(SECOND)));
@@ -259,7 +259,10 @@ impl World {
         let (ground, before) = restored.unzip();
         let origin = ground.as_ref().map(|ground| ground.origin.clone());
         let meta = Meta::new(profile.nodes_per_az, shape, clocks, mutant, origin);
-        let lines = BTreeMap::from([(meta.volume, ground.map_or_else(Line::default, Line::on))]);
+        let lines = BTreeMap::from([(
+            meta.volume,
+            ground.map_or_else(VolumeRecord::default, VolumeRecord::for_branch),
+        )]);
         let archive = profile.archive.then(|| SimArchive::new(profile.calendar, mutant, before));
         let mut node = |id: &NodeId| StorageNode::new(*id, &profile, rng.fork(), mutant, archive.clone());
         let nodes: Vec<StorageNode> = meta.nodes.iter().map(&mut node).collect();
@@ -285,12 +288,12 @@ impl World {
             meta_away: false,
             lose_grant: false,
             opening_dies: None,
-            stage: Stage::default(),
+            stage: ScriptState::default(),
             writers: BTreeMap::new(),
             next_writer: 0,
             current: 0,
             phase: Phase::Faults,
-            liar,
+            faulty_node: liar,
             stats: Stats { seeds: 1, ..Stats::default() },
             hash: seed,
             last_ack: 0,
@@ -309,7 +312,7 @@ impl World {
     }
 
     fn begin(&mut self) {
-        self.nodes[self.liar].disk.set_reliability(Reliability {
+        self.nodes[self.faulty_node].disk.set_reliability(Reliability {
             lost_writes_ppm: self.profile.lost_writes_ppm,
             misdirected_ppm: self.profile.misdirected_ppm,
             ..self.profile.reliability
@@ -394,7 +397,9 @@ impl World {
             return Ok(());
         }
         match event {
-            Event::ToNode { asker, node, id, request } => self.deliver(Asker::Node(asker), node, id, request),
+            Event::ToNode { asker, node, id, request } => {
+                self.deliver(Requester::Node(asker), node, id, request)
+            }
             Event::ToAsker { asker, node, id, reply } => self.answer(asker, node, id, reply),
             Event::Node { node, life, number } => self.node_event(node, life, number),
             Event::Dial { writer, link, node } => self.on_dial(writer, link, node),
@@ -405,7 +410,7 @@ impl World {
             Event::ToMeta { writer, id, request } => self.ask_meta(writer, id, &request),
             Event::FromMeta { writer, id, reply } => {
                 self.note(|_| format!("writer {writer} <- meta #{id} {:?}", reply.as_ref().err()));
-                self.heard(writer, id, &reply)?;
+                self.check_meta_reply(writer, id, &reply)?;
                 self.with_writer(writer, |w, _, _, _| w.on_meta(id, reply))
             }
             Event::Alarm { writer, timer } => {
@@ -457,7 +462,7 @@ impl World {
                 Ok(())
             }
             Event::Heal => self.heal(),
-            Event::Look => self.look(),
+            Event::Look => self.check_convergence(),
         }
     }
 }

@@ -8,14 +8,14 @@ use sextant_segment_store::core::Ticket;
 
 use super::links::ToNode;
 use super::{Event, World};
-use crate::meta::Question;
+use crate::meta::MetaCall;
 use crate::profile::Profile;
 use crate::rng::Rng;
 use crate::schedule::Time;
-use crate::writer::Out;
+use crate::writer::WriterOutput;
 
 /// A network partition that isolates a set of nodes.
-pub(super) struct Cut {
+pub(super) struct NetworkPartition {
     pub(super) nodes: BTreeSet<usize>,
     /// Whether messages to the isolated nodes are lost.
     pub(super) to: bool,
@@ -25,24 +25,28 @@ pub(super) struct Cut {
 
 /// The sender of a request to a storage node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Asker {
+pub(super) enum Requester {
     /// A writer, identified by its connection.
     Writer(u64),
     Node(usize),
 }
 
-impl Asker {
+impl Requester {
     /// Returns the connection ID under which the node sees this sender.
     pub(super) fn connection(self) -> u64 {
         match self {
-            Asker::Writer(link) => 2 * link,
-            Asker::Node(node) => 2 * node as u64 + 1,
+            Requester::Writer(link) => 2 * link,
+            Requester::Node(node) => 2 * node as u64 + 1,
         }
     }
 
-    fn of(connection: u64) -> Asker {
+    fn of(connection: u64) -> Requester {
         let number = connection / 2;
-        if connection.is_multiple_of(2) { Asker::Writer(number) } else { Asker::Node(number as usize) }
+        if connection.is_multiple_of(2) {
+            Requester::Writer(number)
+        } else {
+            Requester::Node(number as usize)
+        }
     }
 }
 
@@ -64,7 +68,7 @@ pub(super) struct Network {
     pub(super) filter: Option<Filter>,
     /// Whether storage nodes cannot reach one another.
     pub(super) peers_silent: bool,
-    pub(super) cuts: BTreeMap<u64, Cut>,
+    pub(super) cuts: BTreeMap<u64, NetworkPartition>,
     pub(super) clogged: BTreeSet<usize>,
     next_cut: u64,
     pub(super) loss_ppm: u64,
@@ -95,7 +99,7 @@ impl Network {
         }
     }
 
-    pub(super) fn cut(&mut self, cut: Cut) -> u64 {
+    pub(super) fn cut(&mut self, cut: NetworkPartition) -> u64 {
         self.next_cut += 1;
         self.cuts.insert(self.next_cut, cut);
         self.next_cut
@@ -138,7 +142,7 @@ impl Network {
 
 impl World {
     /// Returns the arrival times of a message between two nodes: none if it is lost, two if it is duplicated.
-    fn ways(&mut self, asker: usize, node: usize, to: bool) -> Vec<Time> {
+    fn arrival_times(&mut self, asker: usize, node: usize, to: bool) -> Vec<Time> {
         let (near, far) = (Some(asker), Some(node));
         let (from, into) = if to { (near, far) } else { (far, near) };
         if self.network.blocks(from, into) || self.network.loses(&mut self.rng) {
@@ -161,10 +165,10 @@ impl World {
     }
 
     pub(super) fn reply(&mut self, node: usize, ticket: Ticket, reply: Reply) {
-        match Asker::of(ticket.connection) {
-            Asker::Writer(link) => self.reply_to_writer(node, link, ticket, reply),
-            Asker::Node(asker) => {
-                for at in self.ways(asker, node, false) {
+        match Requester::of(ticket.connection) {
+            Requester::Writer(link) => self.reply_to_writer(node, link, ticket, reply),
+            Requester::Node(asker) => {
+                for at in self.arrival_times(asker, node, false) {
                     let (id, reply) = (ticket.request, reply.clone());
                     self.schedule.at(at, Event::ToAsker { asker, node, id, reply });
                 }
@@ -173,18 +177,18 @@ impl World {
     }
 
     /// Sends a request from one node to another.
-    pub(super) fn ask(&mut self, asker: usize, node: usize, id: u64, request: &Request) {
-        for at in self.ways(asker, node, true) {
+    pub(super) fn send_peer_request(&mut self, asker: usize, node: usize, id: u64, request: &Request) {
+        for at in self.arrival_times(asker, node, true) {
             let request = request.clone();
             self.schedule.at(at, Event::ToNode { asker, node, id, request });
         }
     }
 
     /// Sends a writer's message, or schedules its timer.
-    pub(super) fn route(&mut self, writer: usize, out: Out) {
+    pub(super) fn route(&mut self, writer: usize, out: WriterOutput) {
         match out {
-            Out::Dial { link, node } => self.dial(writer, link, node),
-            Out::Frame { link, id, request, bytes, to } => {
+            WriterOutput::Dial { link, node } => self.dial(writer, link, node),
+            WriterOutput::Frame { link, id, request, bytes, to } => {
                 let node = to.or_else(|| self.links.get(&link).map(|link| link.node));
                 let filter = self.network.filter;
                 if node.is_some_and(|node| filter.is_some_and(|loses| loses(node, &request))) {
@@ -195,31 +199,33 @@ impl World {
                 }
                 self.send_to_node(link, ToNode::Frame { id, request, bytes, to });
             }
-            Out::Close { link } => self.send_to_node(link, ToNode::Close),
-            Out::ToMeta { id, request } => {
-                let volume = if let Question::Of(volume, _) = &request { Some(*volume) } else { None };
+            WriterOutput::Close { link } => self.send_to_node(link, ToNode::Close),
+            WriterOutput::ToMeta { id, request } => {
+                let volume = if let MetaCall::Of(volume, _) = &request { Some(*volume) } else { None };
                 self.asked.insert((writer, id), (self.schedule.now(), volume));
                 if !self.network.meta_cut.to && !self.network.loses(&mut self.rng) {
                     let after = self.network.delay(&mut self.rng, &self.profile);
                     self.schedule.after(after, Event::ToMeta { writer, id, request });
                 }
             }
-            Out::Timer { after, timer } => self.schedule.after(after, Event::Alarm { writer, timer }),
-            Out::Opened { .. }
-            | Out::Logged { .. }
-            | Out::Copied { .. }
-            | Out::Again { .. }
-            | Out::Points { .. }
-            | Out::Acked { .. }
-            | Out::Served { .. }
-            | Out::Refused { .. }
-            | Out::Read { .. }
-            | Out::Asked { .. }
-            | Out::Newest { .. }
-            | Out::Heard { .. }
-            | Out::Cached { .. }
-            | Out::Unfit { .. }
-            | Out::Ended { .. } => {}
+            WriterOutput::Timer { after, timer } => {
+                self.schedule.after(after, Event::Alarm { writer, timer })
+            }
+            WriterOutput::Opened { .. }
+            | WriterOutput::Logged { .. }
+            | WriterOutput::Copied { .. }
+            | WriterOutput::Reopen { .. }
+            | WriterOutput::Points { .. }
+            | WriterOutput::Acked { .. }
+            | WriterOutput::Served { .. }
+            | WriterOutput::Refused { .. }
+            | WriterOutput::Read { .. }
+            | WriterOutput::ConfirmationRequested { .. }
+            | WriterOutput::Newest { .. }
+            | WriterOutput::ReplicaAdvanced { .. }
+            | WriterOutput::Cached { .. }
+            | WriterOutput::ApplyFailed { .. }
+            | WriterOutput::Ended { .. } => {}
         }
     }
 }

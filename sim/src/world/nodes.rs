@@ -4,7 +4,7 @@ use sextant_redo::PAGE_SIZE;
 use sextant_redo::wire::{PageResult, Reply, Request, SegmentError};
 use sextant_segment_store::core::Ticket;
 
-use super::network::Asker;
+use super::network::Requester;
 use super::{Event, World};
 use crate::disk::Crash;
 use crate::invariants::{Checked, i01_durability, i06_no_lie, i11_liveness};
@@ -13,7 +13,7 @@ use crate::node::{Lost, NodeOut};
 use crate::schedule::SECOND;
 
 impl World {
-    pub(super) fn deliver(&mut self, asker: Asker, node: usize, id: u64, request: Request) -> Checked {
+    pub(super) fn deliver(&mut self, asker: Requester, node: usize, id: u64, request: Request) -> Checked {
         self.mix(id << 8 | u64::from(request.kind()));
         if !self.nodes[node].up {
             return Ok(());
@@ -70,7 +70,7 @@ impl World {
                 NodeOut::Call(_) if self.network.peers_silent => {}
                 NodeOut::Call(Call { id, to, request }) => {
                     if let Some(peer) = self.meta.nodes.iter().position(|id| *id == to) {
-                        self.ask(node, peer, id, &request);
+                        self.send_peer_request(node, peer, id, &request);
                     }
                 }
                 NodeOut::Event { number, after } => {
@@ -89,7 +89,7 @@ impl World {
     fn node_started(&mut self, node: usize, lost: Lost) -> Checked {
         self.note(|_| format!("node {node} serves again, lost {lost:?}"));
         let damaged = self.nodes[node].disk.is_damaged();
-        i01_durability::copy_keeps_its_word(node, lost.as_ref().filter(|_| !damaged))
+        i01_durability::copy_keeps_acked_log(node, lost.as_ref().filter(|_| !damaged))
     }
 
     fn node_refused(&mut self, node: usize) -> Checked {

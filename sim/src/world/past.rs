@@ -4,14 +4,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use sextant_history::page::{Beginning, GroupHistory, PastError, PastPage};
+use sextant_history::page::{GroupHistory, LogOrigin, PageHistoryError, PastPage};
 use sextant_history::volume::VolumeHistory;
 use sextant_redo::{Copying, Lsn, Origin, Page, PageId, PgId, VolumeId};
 
 use super::World;
 use super::history::{WINDOW_H, group, list_of};
-use super::line::{Ground, Line};
-use crate::archive::{SimArchive, at_once};
+use super::line::{BranchBase, VolumeRecord};
+use crate::archive::{SimArchive, expect_ready};
 use crate::invariants::{Checked, Violation, i14_history, i15_branches};
 use crate::meta::CLUSTER;
 use crate::model::NEWEST;
@@ -21,13 +21,15 @@ const POINTS: usize = 6;
 
 impl World {
     /// Checks every volume's archived pages at random retained LSNs, and that all branch points are still archived.
-    pub(super) fn past_is_true(&mut self) -> Checked {
+    pub(super) fn check_archive(&mut self) -> Checked {
         let Some(archive) = self.archive.clone() else { return Ok(()) };
         for volume in self.lines.keys().copied().collect::<Vec<_>>() {
-            (0..self.profile.groups).try_for_each(|pg| self.group_was_so(&archive, volume, PgId(pg)))?;
-            if let Some(Ground { origin, .. }) = &self.lines[&volume].ground {
+            (0..self.profile.groups)
+                .try_for_each(|pg| self.check_archived_group(&archive, volume, PgId(pg)))?;
+            if let Some(BranchBase { origin, .. }) = &self.lines[&volume].ground {
                 let archive = archive.named(&origin.archive);
-                let history = at_once(VolumeHistory::open(&archive.objects, (origin.cluster, origin.volume)));
+                let history =
+                    expect_ready(VolumeHistory::open(&archive.objects, (origin.cluster, origin.volume)));
                 let kept = history.and_then(|history| history.check(origin.lsn));
                 i15_branches::origin_is_kept(origin.lsn, kept.err().map(|error| error.to_string()))?;
             }
@@ -36,14 +38,14 @@ impl World {
     }
 
     /// Returns the lowest LSN that the archive must have, which is the start of the retention window.
-    fn floor(&self, archive: &SimArchive, line: &Line) -> Lsn {
+    fn floor(&self, archive: &SimArchive, line: &VolumeRecord) -> Lsn {
         let now = archive.second(Duration::from_micros(self.schedule.now()));
         let begin = now.saturating_sub(u64::from(WINDOW_H) * 3600);
         let first = line.moments.iter().find(|(second, _)| *second >= begin);
         first.filter(|_| line.moments.first() != first).map_or(line.begins(), |(_, vdl)| *vdl)
     }
 
-    fn group_was_so(&mut self, archive: &SimArchive, volume: VolumeId, pg: PgId) -> Checked {
+    fn check_archived_group(&mut self, archive: &SimArchive, volume: VolumeId, pg: PgId) -> Checked {
         let Some(list) = list_of(archive, volume, pg)? else { return Ok(()) };
         let line = &self.lines[&volume];
         let floor = self.floor(archive, line);
@@ -60,64 +62,70 @@ impl World {
             points.extend(commits.get(self.archivist.index(commits.len())));
         }
         let beginning =
-            if line.ground.is_some() { Beginning::Branch(line.begins()) } else { Beginning::Empty };
+            if line.ground.is_some() { LogOrigin::Branch(line.begins()) } else { LogOrigin::Empty };
         let history = GroupHistory::new(&archive.objects, group(volume, pg), list, beginning);
         let first = u64::from(pg.0) * self.profile.pages_per_pg;
         for point in points {
             let last = line.model.last_record(pg, point, NEWEST);
             for page in (first..first + self.profile.pages_per_pg).map(PageId) {
                 self.stats.past_pages += 1;
-                let found = at_once(history.page(page, point, last));
-                let is_gap = matches!(found, Err(PastError::Gap { .. } | PastError::BeforeHistory { .. }));
+                let found = expect_ready(history.page(page, point, last));
+                let is_gap = matches!(
+                    found,
+                    Err(PageHistoryError::Gap { .. } | PageHistoryError::BeforeHistory { .. })
+                );
                 if is_gap && self.profile.may_have_gaps() {
                     continue;
                 }
                 if matches!(&found, Ok(PastPage::OnOrigin(chain)) if chain.is_empty()) {
-                    let told = at_once(history.before_branch(page, point));
+                    let told = expect_ready(history.before_branch(page, point));
                     let told =
                         told.map_err(|error| Violation { invariant: "I15", what: error.to_string() })?;
                     told.map_or(Ok(()), |told| {
-                        i15_branches::origin_is_told(page, &told, line.origin_page(page))
+                        i15_branches::logged_image_matches_origin(page, &told, line.origin_page(page))
                     })?;
                 }
-                page_was_so(line, page, point, found)?;
+                verify_archived_page(line, page, point, found)?;
             }
         }
         Ok(())
     }
 
     /// Returns the base for a branch of the volume under test at `point`, or `None` if the archive has a permitted gap there.
-    pub(super) fn ground_at(
+    pub(super) fn branch_base_at(
         &self,
         history: &VolumeHistory<'_>,
         point: Lsn,
         copying: Copying,
-    ) -> Result<Option<Ground>, Violation> {
-        let (line, Some(archive)) = (self.played(), &self.archive) else { return Ok(None) };
+    ) -> Result<Option<BranchBase>, Violation> {
+        let (line, Some(archive)) = (self.tested_volume(), &self.archive) else { return Ok(None) };
         i15_branches::point_is_consistent(&line.model, point)?;
         match history.check(point) {
             Ok(()) => {}
             Err(_) if self.profile.may_have_gaps() => return Ok(None),
-            Err(error) => i14_history::point_is_there(PageId(0), point, Some(&error))?,
+            Err(error) => i14_history::archived_point_is_readable(PageId(0), point, Some(&error))?,
         }
         let mut pages = BTreeMap::new();
         for page in (0..self.profile.pages()).map(PageId) {
-            let found = page_was_so(line, page, point, at_once(history.page(page, point)))?;
+            let found = verify_archived_page(line, page, point, expect_ready(history.page(page, point)))?;
             if found.lsn() > Lsn::ZERO {
                 pages.insert(page, found);
             }
         }
         let (archive, volume) = (archive.name.clone(), self.meta.volume);
-        Ok(Some(Ground { origin: Origin { archive, cluster: CLUSTER, volume, lsn: point, copying }, pages }))
+        Ok(Some(BranchBase {
+            origin: Origin { archive, cluster: CLUSTER, volume, lsn: point, copying },
+            pages,
+        }))
     }
 }
 
 /// Verifies a page from the archive against the model and returns it.
-fn page_was_so(
-    line: &Line,
+fn verify_archived_page(
+    line: &VolumeRecord,
     page: PageId,
     point: Lsn,
-    found: Result<PastPage, PastError>,
+    found: Result<PastPage, PageHistoryError>,
 ) -> Result<Page, Violation> {
     let origin = line.origin_page(page);
     let ground = || origin.cloned().unwrap_or_else(Page::zero);
@@ -127,8 +135,9 @@ fn page_was_so(
         Ok(PastPage::OnOrigin(chain)) => chain.build(ground()).map_err(|error| error.to_string()),
         Err(error) => Err(error.to_string()),
     };
-    let made =
-        made.or_else(|why| i14_history::point_is_there(page, point, Some(&why)).map(|()| Page::zero()))?;
-    i14_history::page_was_so(&line.model, NEWEST, page, point, &made, origin)?;
+    let made = made.or_else(|why| {
+        i14_history::archived_point_is_readable(page, point, Some(&why)).map(|()| Page::zero())
+    })?;
+    i14_history::archived_page_matches_log(&line.model, NEWEST, page, point, &made, origin)?;
     Ok(made)
 }

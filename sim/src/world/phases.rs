@@ -9,8 +9,8 @@ use sextant_segment_store::peers::Membership;
 
 use super::{Event, World};
 use crate::invariants::{Checked, Violation, i04_page_truth, i05_convergence, i10_metadata, i11_liveness};
-use crate::meta::{MetaRequest, Question, node_at};
-use crate::node::peers::Told;
+use crate::meta::{MetaCall, MetaRequest, node_at};
+use crate::node::peers::MetaSnapshot;
 use crate::schedule::{MS, SECOND, Time};
 use crate::writer::Writer;
 
@@ -48,14 +48,14 @@ impl World {
             self.start_reaching(instance, reach);
         }
         self.close_orphans();
-        self.tell_members();
+        self.broadcast_membership();
         self.tend_archive()?;
         self.tend_branches()?;
         self.copies_are_sound()
     }
 
     /// If the metadata service is reachable, sends every node the group memberships and collects its reports of deleted copies.
-    fn tell_members(&mut self) {
+    fn broadcast_membership(&mut self) {
         if self.meta_away || self.network.meta_cut.from || self.network.meta_cut.to {
             return;
         }
@@ -63,13 +63,17 @@ impl World {
             for (segment, membership) in self.nodes[node].peers.take_gone() {
                 let gone = MetaRequest::CopyGone { pg: segment.pg, membership, node: self.meta.nodes[node] };
                 // This is rejected if the membership has changed since. The node then reports again.
-                let _ =
-                    self.meta.on(self.schedule.now(), &Question::Of(segment.volume, gone), BTreeSet::new());
+                let _ = self.meta.handle_request(
+                    self.schedule.now(),
+                    &MetaCall::Of(segment.volume, gone),
+                    BTreeSet::new(),
+                );
             }
         }
         let infos: Vec<_> = self.lines.keys().filter_map(|volume| self.meta.info_of(*volume)).collect();
         let volumes = Rc::new(infos.iter().map(|info| (info.id, self.about(info))).collect());
-        let mut told = Told { volumes, dropped: self.meta.dropped().clone(), ..Told::default() };
+        let mut told =
+            MetaSnapshot { volumes, dropped: self.meta.dropped().clone(), ..MetaSnapshot::default() };
         for (volume, pg) in infos.iter().flat_map(|info| info.pgs.iter().map(|pg| (info.id, pg))) {
             let segment = SegmentId { volume, pg: pg.pg };
             let members = pg.members.iter().map(|member| member.node).collect();
@@ -90,7 +94,7 @@ impl World {
         self.end_branching();
         let at = self.schedule.now();
         self.note(|_| "HEALED".to_owned());
-        self.phase = Phase::Healed { at, end: self.played().model.end(), committed: false, acked: at };
+        self.phase = Phase::Healed { at, end: self.tested_volume().model.end(), committed: false, acked: at };
         self.schedule.after(LOOK, Event::Look);
         Ok(())
     }
@@ -108,7 +112,7 @@ impl World {
     }
 
     /// Checks the progress of recovery against the deadlines, and starts the final verification once the cluster has converged.
-    pub(super) fn look(&mut self) -> Checked {
+    pub(super) fn check_convergence(&mut self) -> Checked {
         let now = self.schedule.now();
         let Phase::Healed { at, committed, acked, .. } = self.phase else { return Ok(()) };
         self.take_the_serving_writer();
@@ -182,7 +186,7 @@ impl World {
         let (epoch, vdl) = (process.writer.epoch, process.writer.vdl());
         for pg in &info.pgs {
             let segment = SegmentId { volume: info.id, pg: pg.pg };
-            let last = self.played().model.last_record(pg.pg, vdl, epoch);
+            let last = self.tested_volume().model.last_record(pg.pg, vdl, epoch);
             let nodes = pg.members.iter().map(|m| node_at(m.addr));
             let sound = nodes.filter(|n| !self.nodes[*n].disk.is_damaged());
             let scls: Vec<Lsn> = sound.clone().map(|node| self.nodes[node].scl(segment)).collect();
@@ -215,7 +219,13 @@ impl World {
                     let made = self.nodes[*node].page_at(segment, page, vdl);
                     let image =
                         made.map_err(|error| Violation { invariant: "I5", what: error.to_string() })?;
-                    i04_page_truth::page_is_its_records(&self.played().model, epoch, page, vdl, &image)?;
+                    i04_page_truth::page_is_its_records(
+                        &self.tested_volume().model,
+                        epoch,
+                        page,
+                        vdl,
+                        &image,
+                    )?;
                     self.stats.pages += 1;
                     images.push((self.meta.nodes[*node], image));
                 }
@@ -223,7 +233,7 @@ impl World {
                 i05_convergence::pages_are_equal(page, vdl, &bytes)?;
             }
         }
-        self.past_is_true()?;
+        self.check_archive()?;
         i10_metadata::replicas_are_equal(self.meta.members_agree())?;
         self.phase = Phase::Compare;
         let instance = process_instance(self);

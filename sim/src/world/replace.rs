@@ -8,7 +8,7 @@ use sextant_redo::{NodeId, VolumeId};
 use super::phases::Phase;
 use super::{Event, World};
 use crate::invariants::Checked;
-use crate::meta::{MetaReply, MetaRequest, Question};
+use crate::meta::{MetaCall, MetaReply, MetaRequest};
 use crate::rng::Rng;
 use crate::schedule::SECOND;
 
@@ -40,8 +40,8 @@ impl World {
     pub(super) fn command(&mut self, volume: VolumeId, request: MetaRequest) -> Option<MetaReply> {
         let up = (0..self.nodes.len()).filter(|node| self.nodes[*node].up);
         let alive: BTreeSet<NodeId> = up.map(|node| self.meta.nodes[node]).collect();
-        let question = Question::Of(volume, request);
-        let reply = self.meta.on(self.schedule.now(), &question, alive).ok()?;
+        let question = MetaCall::Of(volume, request);
+        let reply = self.meta.handle_request(self.schedule.now(), &question, alive).ok()?;
         self.note(|_| format!("OPERATOR {question:?}"));
         Some(reply)
     }

@@ -24,7 +24,7 @@ fn is_image(slot: &[u8]) -> bool {
 
 /// A script's remaining steps and saved values.
 #[derive(Default)]
-pub(super) struct Stage {
+pub(super) struct ScriptState {
     pub(super) steps: VecDeque<Step>,
     pub(super) openings_died: u64,
     pub(super) all_ask_the_deposed: bool,
@@ -227,7 +227,7 @@ impl World {
 
     /// Pauses the writer for `length`.
     pub(crate) fn pause_writer(&mut self, length: Time) {
-        let _ = self.stand_still(length);
+        let _ = self.pause_current_writer(length);
     }
 
     /// Stops the clients' workload.

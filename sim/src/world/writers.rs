@@ -9,10 +9,10 @@ use super::phases::Phase;
 use super::{Event, Process, World};
 use crate::clock::Clock;
 use crate::invariants::{Checked, i06_no_lie, i11_liveness};
-use crate::meta::{MetaReply, Question};
+use crate::meta::{MetaCall, MetaReply};
 use crate::model::Model;
 use crate::schedule::{SECOND, Time};
-use crate::writer::{Out, Task, Writer};
+use crate::writer::{Task, Writer, WriterOutput};
 
 impl World {
     pub(super) fn start_writer(&mut self, instance: usize) {
@@ -40,7 +40,7 @@ impl World {
     pub(super) fn with_writer(
         &mut self,
         number: usize,
-        act: impl FnOnce(&mut Writer, Time, &Model, &mut Vec<Out>),
+        act: impl FnOnce(&mut Writer, Time, &Model, &mut Vec<WriterOutput>),
     ) -> Checked {
         let now = self.schedule.now();
         let Some(process) = self.writers.get_mut(&number) else { return Ok(()) };
@@ -56,7 +56,7 @@ impl World {
         let mut checked = Ok(());
         for out in outs.drain(..) {
             if checked.is_ok() {
-                checked = self.told(number, &out);
+                checked = self.check_writer_event(number, &out);
             }
             self.route(number, out);
         }
@@ -69,7 +69,7 @@ impl World {
     }
 
     /// Delivers a node's reply to a writer.
-    pub(super) fn hear(
+    pub(super) fn deliver_reply(
         &mut self,
         writer: usize,
         link: u64,
@@ -85,7 +85,7 @@ impl World {
         Ok(())
     }
 
-    pub(super) fn ask_meta(&mut self, writer: usize, id: u64, request: &Question) -> Checked {
+    pub(super) fn ask_meta(&mut self, writer: usize, id: u64, request: &MetaCall) -> Checked {
         self.mix(id);
         if self.meta_away || self.stage.cut_from_meta == Some(writer) {
             return Ok(());
@@ -99,7 +99,7 @@ impl World {
         }
         let up = |node: &usize| self.nodes[*node].up;
         let alive = (0..self.nodes.len()).filter(up).map(|node| self.meta.nodes[node]).collect();
-        let reply = self.meta.on(self.schedule.now(), request, alive);
+        let reply = self.meta.handle_request(self.schedule.now(), request, alive);
         self.memberships_are_sound()?;
         if matches!(reply, Ok(MetaReply::Granted(_))) && std::mem::take(&mut self.lose_grant) {
             return Ok(());

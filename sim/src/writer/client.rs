@@ -12,8 +12,8 @@ use sextant_redo::{Lsn, Mtr, PAGE_HEADER, PAGE_SIZE, Page, PageId, PgId, VolumeE
 use sextant_volume::host::Host;
 use sextant_volume::{LogStore, OpenTransaction, Volume, VolumeError};
 
-use super::machine::{Machine, Seam};
-use super::{Out, Timer};
+use super::machine::{DriverHost, Machine};
+use super::{Timer, WriterOutput};
 use crate::model::Model;
 use crate::mutant::Mutant;
 use crate::profile::Profile;
@@ -63,7 +63,7 @@ type PageRead = (PageId, ReadKind, Lsn, Option<Lsn>, Option<Page>);
 
 /// Results from the client's tasks that have not been reported to the world yet.
 #[derive(Default)]
-struct Told {
+struct PendingResults {
     acked: Vec<Lsn>,
     /// Statements for which storage has confirmed the epoch.
     confirmed: Vec<u64>,
@@ -74,7 +74,7 @@ struct Told {
 /// The workload that runs on an open volume.
 pub(super) struct Client {
     volume: Arc<Volume>,
-    seam: Seam,
+    seam: DriverHost,
     profile: Profile,
     mutant: Option<Mutant>,
     rng: Rng,
@@ -93,7 +93,7 @@ pub(super) struct Client {
     to_bring: Option<BTreeSet<PageId>>,
     /// When the minimum read point next advances, and to which LSN.
     floor: (Time, Lsn),
-    told: Rc<RefCell<Told>>,
+    told: Rc<RefCell<PendingResults>>,
 }
 
 impl Client {
@@ -106,7 +106,7 @@ impl Client {
     ) -> Client {
         let client = Client {
             volume,
-            seam: Seam(machine),
+            seam: DriverHost(machine),
             profile: profile.clone(),
             mutant,
             rng,
@@ -130,7 +130,7 @@ impl Client {
     pub(super) fn grow(&self) {
         let (volume, groups) = (Arc::clone(&self.volume), Rc::clone(&self.groups));
         let (wanted, pages) = (u64::from(self.profile.groups), self.profile.pages_per_pg);
-        let seam = Seam(Rc::clone(&self.seam.0));
+        let seam = DriverHost(Rc::clone(&self.seam.0));
         self.seam.spawn(Box::pin(async move {
             while groups.get() < wanted {
                 match volume.ensure_pages(PageId((groups.get() + 1) * pages - 1)).await {
@@ -185,10 +185,10 @@ impl Client {
         working: bool,
         epoch: VolumeEpoch,
         model: &Model,
-        out: &mut Vec<Out>,
+        out: &mut Vec<WriterOutput>,
     ) {
         let after = self.rng.exponential(self.profile.commit_gap) + 1;
-        out.push(Out::Timer { after, timer: Timer::Client });
+        out.push(WriterOutput::Timer { after, timer: Timer::Client });
         self.move_floor(now);
         if !working {
             // Release the snapshot when idle: storage nodes may be out of memory until its read point is released.
@@ -200,7 +200,7 @@ impl Client {
         }
         if self.waiting.len() < self.profile.commits_waiting {
             self.change(out);
-            self.bring(out);
+            self.copy_origin_page(out);
         }
         if self.reading < READS_MAX {
             self.look(epoch, model);
@@ -229,7 +229,7 @@ impl Client {
     }
 
     /// Logs a mini-transaction over random pages, or first loads those that are not cached.
-    fn change(&mut self, out: &mut Vec<Out>) {
+    fn change(&mut self, out: &mut Vec<WriterOutput>) {
         let pages = self.pages();
         let wanted = self.rng.between(1, self.profile.mtr_pages as u64);
         // A clone never changes every third page, so that reads of those pages always go to its origin.
@@ -250,7 +250,7 @@ impl Client {
 
     /// Logs the next page that a restored volume has only in its origin, as an engine does in the background. Releases the origin
     /// after the last page.
-    fn bring(&mut self, out: &mut Vec<Out>) {
+    fn copy_origin_page(&mut self, out: &mut Vec<WriterOutput>) {
         let (pages, has_all) = (self.pages(), self.groups.get() >= u64::from(self.profile.groups));
         if !has_all || !self.volume.copies_origin() {
             return;
@@ -284,7 +284,7 @@ impl Client {
     }
 
     /// Logs a mini-transaction over cached pages. Returns false if no log space can be reserved now.
-    fn log(&mut self, mtr: &mut Mtr, out: &mut Vec<Out>) -> bool {
+    fn log(&mut self, mtr: &mut Mtr, out: &mut Vec<WriterOutput>) -> bool {
         let Some(reservation) = self.volume.try_reserve(mtr.max_log_bytes() as u64) else { return false };
         let cpl = self.volume.append(reservation, mtr, &mut |_| ());
         let first = mtr.changes()[0].lsn;
@@ -297,7 +297,7 @@ impl Client {
         }
         let group = changes.last().map_or(0, |(page, ..)| (page.0 / self.profile.pages_per_pg) as usize);
         self.waiting.push_back(Waiting { first, cpl, group });
-        out.push(Out::Logged { first, cpl, changes });
+        out.push(WriterOutput::Logged { first, cpl, changes });
         self.await_durability(cpl);
         true
     }
@@ -385,13 +385,13 @@ impl Client {
     }
 
     /// Simulates a statement that must see every commit acknowledged before it arrived.
-    fn read_newest(&mut self, out: &mut Vec<Out>) {
+    fn read_newest(&mut self, out: &mut Vec<WriterOutput>) {
         if self.volume.holds_lease() {
-            return out.push(Out::Newest { statement: None });
+            return out.push(WriterOutput::Newest { statement: None });
         }
         self.statements += 1;
         let (statement, volume, told) = (self.statements, Arc::clone(&self.volume), Rc::clone(&self.told));
-        out.push(Out::Asked { statement });
+        out.push(WriterOutput::ConfirmationRequested { statement });
         self.seam.spawn(Box::pin(async move {
             if volume.confirm_epoch().await.is_ok() {
                 told.borrow_mut().confirmed.push(statement);
@@ -451,11 +451,13 @@ impl Client {
     }
 
     /// Reports the commits that became durable and the reads that completed.
-    pub(super) fn tell(&mut self, out: &mut Vec<Out>) {
+    pub(super) fn report_results(&mut self, out: &mut Vec<WriterOutput>) {
         let told = {
             let mut told = self.told.borrow_mut();
             let confirmed = std::mem::take(&mut told.confirmed);
-            out.extend(confirmed.into_iter().map(|statement| Out::Newest { statement: Some(statement) }));
+            out.extend(
+                confirmed.into_iter().map(|statement| WriterOutput::Newest { statement: Some(statement) }),
+            );
             (std::mem::take(&mut told.acked), std::mem::take(&mut told.read))
         };
         if matches!(self.mutant, Some(Mutant::AckAtPgcl | Mutant::AckBeforeMtrEnds)) {
@@ -463,7 +465,7 @@ impl Client {
         }
         for cpl in told.0 {
             if self.waiting.pop_front_if(|waiting| waiting.cpl == cpl).is_some() {
-                out.push(Out::Acked { cpl });
+                out.push(WriterOutput::Acked { cpl });
             }
         }
         for (page, kind, since, at, image) in told.1 {
@@ -480,19 +482,19 @@ impl Client {
             if kind == ReadKind::Fill {
                 self.cache.entry(page).or_insert_with(|| image.clone());
             }
-            out.push(Out::Read { page, since, at, image, kind });
+            out.push(WriterOutput::Read { page, since, at, image, kind });
         }
     }
 
     /// Implements the mutants that acknowledge a commit before its mini-transaction is durable.
-    fn acknowledge_early(&mut self, out: &mut Vec<Out>) {
+    fn acknowledge_early(&mut self, out: &mut Vec<WriterOutput>) {
         let (vcl, groups) = (self.volume.vcl(), self.volume.status().groups);
         let early = |waiting: &mut Waiting| match self.mutant {
             Some(Mutant::AckAtPgcl) => groups.get(waiting.group).is_some_and(|g| g.pgcl >= waiting.cpl),
             _ => waiting.first <= vcl,
         };
         while let Some(Waiting { cpl, .. }) = self.waiting.pop_front_if(early) {
-            out.push(Out::Acked { cpl });
+            out.push(WriterOutput::Acked { cpl });
         }
     }
 }

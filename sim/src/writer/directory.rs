@@ -17,9 +17,9 @@ use sextant_volume::host::{Host, timeout};
 use sextant_volume::past::{Archives, Past};
 use tokio::sync::oneshot;
 
-use super::machine::{Machine, Seam, Sent};
+use super::machine::{DriverHost, Machine, Sent};
 use crate::archive::{ProcessArchive, SimArchive};
-use crate::meta::{CLUSTER, LEASE, MetaReply, MetaRequest, Question};
+use crate::meta::{CLUSTER, LEASE, MetaCall, MetaReply, MetaRequest};
 use crate::mutant::Mutant;
 
 /// The timeout for a metadata request.
@@ -64,19 +64,19 @@ impl SimDirectory {
     }
 
     pub(super) async fn ask(&self, volume: VolumeId, request: MetaRequest) -> Heard {
-        self.send(Question::Of(volume, request)).await
+        self.send(MetaCall::Of(volume, request)).await
     }
 
     async fn named(&self, name: &str) -> Result<VolumeInfo, MetaError> {
-        volume_of(self.send(Question::Named(name.to_owned())).await?)
+        volume_of(self.send(MetaCall::Named(name.to_owned())).await?)
     }
 
-    async fn send(&self, request: Question) -> Heard {
+    async fn send(&self, request: MetaCall) -> Heard {
         let id = self.next.replace(self.next.get() + 1);
         let (tell, told) = oneshot::channel();
         self.waiting.borrow_mut().insert(id, tell);
         self.machine.send(Sent::ToMeta { id, request });
-        let came = timeout(&Seam(Rc::clone(&self.machine)), PATIENCE, told).await;
+        let came = timeout(&DriverHost(Rc::clone(&self.machine)), PATIENCE, told).await;
         self.waiting.borrow_mut().remove(&id);
         match came {
             Some(Ok(reply)) => reply,
@@ -207,7 +207,7 @@ impl Directory for SimDirectory {
             Some(Mutant::BranchBeginsTooLow) => Lsn(origin.lsn.0 / 2),
             _ => origin.lsn,
         };
-        let host: Rc<dyn Host> = Rc::new(Seam(Rc::clone(&self.machine)));
+        let host: Rc<dyn Host> = Rc::new(DriverHost(Rc::clone(&self.machine)));
         Some(Past::beside(Origin { lsn, ..origin }, volume.geometry, &host, &self.archives()?))
     }
 

@@ -17,8 +17,8 @@ use tokio::sync::oneshot;
 
 use super::connection::Link;
 use crate::archive;
-use crate::meta::{Question, node_at};
-use crate::node::agenda::{Agenda, Due, SimHost};
+use crate::meta::{MetaCall, node_at};
+use crate::node::agenda::{Agenda, EventRequest, SimHost};
 use crate::profile::Profile;
 use crate::schedule::Time;
 
@@ -32,7 +32,7 @@ pub(crate) enum Sent {
     /// Closes a connection.
     Close { link: u64 },
     /// Sends a request to the metadata service.
-    ToMeta { id: u64, request: Question },
+    ToMeta { id: u64, request: MetaCall },
 }
 
 /// The process's clock, in a form that can be shared between threads.
@@ -109,7 +109,7 @@ impl Machine {
     }
 
     /// Removes and returns the timers set since the last call.
-    pub(super) fn take_timers(&self) -> Vec<Due> {
+    pub(super) fn take_timers(&self) -> Vec<EventRequest> {
         self.agenda.take()
     }
 
@@ -156,9 +156,9 @@ impl Machine {
 }
 
 /// The driver's `Host` implementation for a simulated machine.
-pub(super) struct Seam(pub(super) Rc<Machine>);
+pub(super) struct DriverHost(pub(super) Rc<Machine>);
 
-impl Host for Seam {
+impl Host for DriverHost {
     fn clock(&self) -> Arc<dyn Clock> {
         self.0.clock.clone()
     }

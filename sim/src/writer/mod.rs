@@ -46,11 +46,11 @@ use crate::schedule::Time;
 use client::Client;
 pub(crate) use client::ReadKind;
 use directory::SimDirectory;
-use machine::{Machine, Seam, Sent};
-pub(crate) use out::Out;
+use machine::{DriverHost, Machine, Sent};
+pub(crate) use out::WriterOutput;
 use region::Follower;
 use replica::Replica;
-use sabotage::{Fate, Sabotage};
+use sabotage::{RequestAction, Sabotage};
 
 /// The timeout for opening the volume.
 const OPENING_DEADLINE: Duration = Duration::from_secs(20);
@@ -120,7 +120,7 @@ impl Writer {
         let machine = Rc::new(Machine::new(number, profile));
         let directory = Rc::new(SimDirectory::new(Rc::clone(&machine), mutant, archive));
         let (tell, opened) = oneshot::channel();
-        let seam = Rc::new(Seam(Rc::clone(&machine)));
+        let seam = Rc::new(DriverHost(Rc::clone(&machine)));
         let driver = opener(&task, profile, mutant).run(seam.clone(), directory.clone(), tell);
         sextant_volume::host::Host::spawn(&*seam, Box::pin(driver));
         Writer {
@@ -156,7 +156,7 @@ impl Writer {
     ) -> Writer {
         let machine = Rc::new(Machine::new(number, profile));
         let directory = Rc::new(SimDirectory::new(Rc::clone(&machine), mutant, None));
-        let seam = Seam(Rc::clone(&machine));
+        let seam = DriverHost(Rc::clone(&machine));
         let replica = Replica::new(seam, Rc::clone(&directory), volume, profile, mutant, rng);
         Writer {
             instance: usize::MAX,
@@ -221,12 +221,12 @@ impl Writer {
     }
 
     /// Handles a message from the writer that this replica or follower follows.
-    pub(crate) fn on_news(&mut self, news: ToReplica, out: &mut Vec<Out>) {
+    pub(crate) fn on_news(&mut self, news: ToReplica, out: &mut Vec<WriterOutput>) {
         if let Some(replica) = &mut self.replica {
-            replica.hear(news, out);
+            replica.on_message(news, out);
             self.epoch = replica.epoch();
         } else if let Some(follower) = &self.follower {
-            follower.hear(news);
+            follower.on_message(news);
         }
     }
 
@@ -266,10 +266,17 @@ impl Writer {
     }
 
     /// Handles a storage node's reply.
-    pub(crate) fn on_reply(&mut self, node: usize, link: u64, id: u64, mut reply: Reply, out: &mut Vec<Out>) {
+    pub(crate) fn on_reply(
+        &mut self,
+        node: usize,
+        link: u64,
+        id: u64,
+        mut reply: Reply,
+        out: &mut Vec<WriterOutput>,
+    ) {
         if let Some((pages, read_point)) = self.reads.remove(&(link, id)) {
             let served = |(page, image): (PageId, Option<Bytes>)| {
-                Some(Out::Served { page, read_point, image: image? })
+                Some(WriterOutput::Served { page, read_point, image: image? })
             };
             match &reply {
                 Reply::Page { image } => out.extend(served((pages[0], Some(image.clone())))),
@@ -280,7 +287,7 @@ impl Writer {
                 Reply::Error(_) if self.replica.is_some() => {}
                 Reply::Error(error) => {
                     let floor = self.oldest_read();
-                    out.push(Out::Refused { read_point, floor, error: error.clone() });
+                    out.push(WriterOutput::Refused { read_point, floor, error: error.clone() });
                 }
                 _ => {}
             }
@@ -298,7 +305,7 @@ impl Writer {
     }
 
     /// Handles an expired timer.
-    pub(crate) fn on_timer(&mut self, now: Time, timer: Timer, model: &Model, out: &mut Vec<Out>) {
+    pub(crate) fn on_timer(&mut self, now: Time, timer: Timer, model: &Model, out: &mut Vec<WriterOutput>) {
         match (timer, &mut self.client) {
             (Timer::Machine(number), _) => self.machine.fire(number),
             (Timer::Client, Some(client)) => client.step(now, self.working, self.epoch, model, out),
@@ -323,7 +330,7 @@ impl Writer {
     }
 
     /// Runs the process's tasks until all are waiting, and appends its actions and reports to `out`.
-    pub(crate) fn run(&mut self, out: &mut Vec<Out>) {
+    pub(crate) fn run(&mut self, out: &mut Vec<WriterOutput>) {
         self.machine.run();
         if self.client.is_none()
             && let Ok(result) = self.opened.try_recv()
@@ -337,18 +344,18 @@ impl Writer {
         if let Some(client) = &mut self.client {
             let points = (client.volume().vcl(), client.volume().vdl());
             if std::mem::replace(&mut self.points, points) != points {
-                out.push(Out::Points { vcl: points.0, vdl: points.1 });
+                out.push(WriterOutput::Points { vcl: points.0, vdl: points.1 });
             }
-            client.tell(out);
+            client.report_results(out);
             if let Some(error) = client.lost() {
                 return self.end(error.to_string(), out);
             }
         }
-        if let Some(why) = self.follower.as_mut().and_then(|follower| follower.tell(out)) {
+        if let Some(why) = self.follower.as_mut().and_then(|follower| follower.report_results(out)) {
             return self.end(why, out);
         }
         if let Some(replica) = &mut self.replica {
-            replica.tell(out);
+            replica.install_loaded_pages(out);
         }
         loop {
             // A mutant may have forged a reply, which wakes more tasks.
@@ -360,16 +367,16 @@ impl Writer {
             sent.into_iter().for_each(|sent| self.pass_on(sent, out));
         }
         for due in self.machine.take_timers() {
-            out.push(Out::Timer { after: due.after, timer: Timer::Machine(due.number) });
+            out.push(WriterOutput::Timer { after: due.after, timer: Timer::Machine(due.number) });
         }
     }
 
-    fn begin_service(&mut self, volume: Arc<Volume>, found: Opened, out: &mut Vec<Out>) {
+    fn begin_service(&mut self, volume: Arc<Volume>, found: Opened, out: &mut Vec<WriterOutput>) {
         (self.volume, self.epoch) = (volume.status().volume, volume.epoch());
         let vdl = volume.vdl();
         self.points = (vdl, vdl);
-        out.push(Out::Opened { vdl, base: Lsn(volume.status().next_lsn.0 - 1) });
-        out.push(Out::Timer { after: self.profile.commit_gap, timer: Timer::Client });
+        out.push(WriterOutput::Opened { vdl, base: Lsn(volume.status().next_lsn.0 - 1) });
+        out.push(WriterOutput::Timer { after: self.profile.commit_gap, timer: Timer::Client });
         let rng = self.rng.take().unwrap_or_else(|| Rng::new(0));
         let client =
             Client::new(Arc::clone(&volume), Rc::clone(&self.machine), &self.profile, self.mutant, rng);
@@ -385,31 +392,31 @@ impl Writer {
     }
 
     /// Forwards the driver's network action to the world, unless a mutant alters or drops it.
-    fn pass_on(&mut self, sent: Sent, out: &mut Vec<Out>) {
+    fn pass_on(&mut self, sent: Sent, out: &mut Vec<WriterOutput>) {
         match sent {
-            Sent::Dial { link, node } => out.push(Out::Dial { link, node }),
-            Sent::Close { link } => out.push(Out::Close { link }),
-            Sent::ToMeta { id, request } => out.push(Out::ToMeta { id, request }),
+            Sent::Dial { link, node } => out.push(WriterOutput::Dial { link, node }),
+            Sent::Close { link } => out.push(WriterOutput::Close { link }),
+            Sent::ToMeta { id, request } => out.push(WriterOutput::ToMeta { id, request }),
             Sent::Frame { link, id, mut request, bytes } => {
                 let is_opening = self.client.is_none();
                 let node = self.machine.node_of(link);
                 let fate = match &mut self.sabotage {
                     Some(sabotage) => sabotage.request((node, link, id), &mut request, is_opening),
-                    None => Fate::Send,
+                    None => RequestAction::Send,
                 };
                 let to = match fate {
-                    Fate::Send => None,
-                    Fate::SendTo(node) => Some(node),
-                    Fate::SendAndAnswer(reply) => {
+                    RequestAction::Send => None,
+                    RequestAction::SendTo(node) => Some(node),
+                    RequestAction::SendAndAnswer(reply) => {
                         self.machine.receive(link, id, &reply);
                         None
                     }
-                    Fate::Answer(reply) => {
+                    RequestAction::Answer(reply) => {
                         self.machine.receive(link, id, &reply);
                         self.machine.delivered(link, bytes);
                         return;
                     }
-                    Fate::Lose => {
+                    RequestAction::Lose => {
                         self.machine.delivered(link, bytes);
                         return;
                     }
@@ -423,14 +430,14 @@ impl Writer {
                     }
                     _ => {}
                 }
-                out.push(Out::Frame { link, id, request, bytes, to });
+                out.push(WriterOutput::Frame { link, id, request, bytes, to });
             }
         }
     }
 
-    fn end(&mut self, why: String, out: &mut Vec<Out>) {
+    fn end(&mut self, why: String, out: &mut Vec<WriterOutput>) {
         if std::mem::take(&mut self.alive) {
-            out.push(Out::Ended { why });
+            out.push(WriterOutput::Ended { why });
         }
     }
 }

@@ -5,12 +5,12 @@ use sextant_redo::wire::{Request, SegmentError};
 use sextant_redo::{ApplyError, Lsn, Page, PageId};
 
 use super::{ReadKind, Timer};
-use crate::meta::Question;
+use crate::meta::MetaCall;
 use crate::schedule::Time;
 
 /// An action that a writer requests, or an event that it reports for checking.
 #[derive(Debug)]
-pub(crate) enum Out {
+pub(crate) enum WriterOutput {
     /// Opens a connection to a node.
     Dial {
         link: u64,
@@ -30,7 +30,7 @@ pub(crate) enum Out {
     },
     ToMeta {
         id: u64,
-        request: Question,
+        request: MetaCall,
     },
     Timer {
         after: Time,
@@ -52,7 +52,7 @@ pub(crate) enum Out {
         changes: Vec<(PageId, Lsn)>,
     },
     /// A follower volume must be reopened, with room for records up to `reach`.
-    Again {
+    Reopen {
         reach: Lsn,
     },
     /// The VCL or VDL advanced.
@@ -85,7 +85,7 @@ pub(crate) enum Out {
         kind: ReadKind,
     },
     /// A statement that needs the latest state has arrived and waits for the epoch to be confirmed.
-    Asked {
+    ConfirmationRequested {
         statement: u64,
     },
     /// The writer's state is known to be the latest: by its lease if `statement` is `None`, or else by storage's confirmation for
@@ -94,7 +94,7 @@ pub(crate) enum Out {
         statement: Option<u64>,
     },
     /// A replica learned that the log is durable up to `vdl`, and has applied it.
-    Heard {
+    ReplicaAdvanced {
         vdl: Lsn,
     },
     /// A page in the cache of a replica that has applied the log up to `applied`.
@@ -104,7 +104,7 @@ pub(crate) enum Out {
         image: Page,
     },
     /// A record could not be applied to a page in a replica's cache.
-    Unfit {
+    ApplyFailed {
         page: PageId,
         error: ApplyError,
     },

@@ -21,9 +21,9 @@ use sextant_volume::host::{Host, timeout};
 use sextant_volume::{LogStore, Volume, VolumeError, past};
 use tokio::sync::mpsc;
 
-use super::Out;
+use super::WriterOutput;
 use super::directory::SimDirectory;
-use super::machine::{Machine, Seam};
+use super::machine::{DriverHost, Machine};
 use crate::meta::MetaRequest;
 use crate::profile::Profile;
 use append::Append;
@@ -49,7 +49,7 @@ impl From<VolumeError> for Stop {
 
 /// Results from the follower's task that have not been reported to the world yet.
 #[derive(Default)]
-struct Told {
+struct FollowerResults {
     logged: Vec<Vec<(PageId, Lsn)>>,
     stop: Option<Stop>,
 }
@@ -57,7 +57,7 @@ struct Told {
 /// The replication state of a follower volume's writer.
 pub(super) struct Follower {
     volume: Arc<Volume>,
-    told: Rc<RefCell<Told>>,
+    told: Rc<RefCell<FollowerResults>>,
     /// The volume being followed.
     source: VolumeId,
     /// Whether the follower wants a connection to the source's writer.
@@ -75,22 +75,22 @@ impl Follower {
         directory: &Rc<SimDirectory>,
         profile: &Profile,
     ) -> Follower {
-        let told = Rc::<RefCell<Told>>::default();
+        let told = Rc::<RefCell<FollowerResults>>::default();
         let (source, listens) = (upstream.volume, Rc::<Cell<bool>>::default());
         let (heard, mut news) = mpsc::unbounded_channel();
-        let life = Life {
+        let life = FollowerTask {
             volume: Arc::clone(&volume),
             archive: directory.archives().expect("it follows out of an archive")(&upstream.archive),
             begins: upstream.begins.expect("it was made to follow"),
             upstream,
-            seam: Seam(Rc::clone(machine)),
+            seam: DriverHost(Rc::clone(machine)),
             directory: Rc::clone(directory),
             pages: profile.pages() as usize,
             gap: Duration::from_micros(profile.commit_gap / 4),
             listens: Rc::clone(&listens),
             told: Rc::clone(&told),
         };
-        Seam(Rc::clone(machine)).spawn(Box::pin(async move {
+        DriverHost(Rc::clone(machine)).spawn(Box::pin(async move {
             let stop = tokio::select! {
                 biased;
                 () = life.promoted() => life.leave().await,
@@ -111,24 +111,24 @@ impl Follower {
     }
 
     /// Passes a message from the source's writer to the follower's task.
-    pub(super) fn hear(&self, news: ToReplica) {
+    pub(super) fn on_message(&self, news: ToReplica) {
         // The task may have ended.
         let _ = self.heard.send(news);
     }
 
     /// Reports what was logged and what is durable. Returns the reason if the process must exit.
-    pub(super) fn tell(&mut self, out: &mut Vec<Out>) -> Option<String> {
-        let Told { logged, stop } = self.told.take();
+    pub(super) fn report_results(&mut self, out: &mut Vec<WriterOutput>) -> Option<String> {
+        let FollowerResults { logged, stop } = self.told.take();
         for changes in logged {
             self.waiting.extend(changes.last().map(|(_, cpl)| *cpl));
-            out.push(Out::Copied { changes });
+            out.push(WriterOutput::Copied { changes });
         }
         while let Some(cpl) = self.waiting.pop_front_if(|cpl| *cpl <= self.volume.vdl()) {
-            out.push(Out::Acked { cpl });
+            out.push(WriterOutput::Acked { cpl });
         }
         Some(match stop? {
             Stop::Reach(reach) => {
-                out.push(Out::Again { reach });
+                out.push(WriterOutput::Reopen { reach });
                 format!("the volume is to be opened again, up to {reach}")
             }
             Stop::Volume(error) => error.to_string(),
@@ -136,22 +136,22 @@ impl Follower {
     }
 }
 
-struct Life {
+struct FollowerTask {
     volume: Arc<Volume>,
     archive: Rc<dyn Archive>,
     upstream: Upstream,
     begins: Lsn,
-    seam: Seam,
+    seam: DriverHost,
     directory: Rc<SimDirectory>,
     /// The maximum number of pages in the source volume.
     pages: usize,
     /// The pause between two mini-transactions, so that faults can interrupt the copy.
     gap: Duration,
     listens: Rc<Cell<bool>>,
-    told: Rc<RefCell<Told>>,
+    told: Rc<RefCell<FollowerResults>>,
 }
 
-impl Life {
+impl FollowerTask {
     async fn take_all(&self, news: &mut News) -> Result<Infallible, Stop> {
         let (mut append, of) = (Append::new(&self.volume), (self.upstream.cluster, self.upstream.volume));
         while self.volume.last() < self.begins {

@@ -14,8 +14,8 @@ use sextant_volume::host::Host;
 use sextant_volume::{LogStore, Tuning, VolumeError};
 
 use super::directory::SimDirectory;
-use super::machine::Seam;
-use super::{Out, Timer};
+use super::machine::DriverHost;
+use super::{Timer, WriterOutput};
 use crate::meta::{CLUSTER, NAME};
 use crate::mutant::Mutant;
 use crate::profile::Profile;
@@ -46,7 +46,7 @@ type Loaded = (u64, PageId, Option<Page>);
 
 /// A simulated read replica.
 pub(super) struct Replica {
-    seam: Seam,
+    seam: DriverHost,
     reader: PageReader,
     geometry: Geometry,
     groups: u64,
@@ -61,7 +61,7 @@ pub(super) struct Replica {
 
 impl Replica {
     pub(super) fn new(
-        seam: Seam,
+        seam: DriverHost,
         directory: Rc<SimDirectory>,
         volume: VolumeId,
         profile: &Profile,
@@ -69,7 +69,7 @@ impl Replica {
         rng: Rng,
     ) -> Replica {
         let geometry = Geometry { pages_per_pg: profile.pages_per_pg };
-        let host: Rc<dyn Host> = Rc::new(Seam(Rc::clone(&seam.0)));
+        let host: Rc<dyn Host> = Rc::new(DriverHost(Rc::clone(&seam.0)));
         let tuning = Tuning { stalled_ticks: 1, ..Tuning::default() };
         let volume = (volume, NAME.to_owned());
         let reader = PageReader::on(&host, directory, CLUSTER, volume, geometry, tuning);
@@ -108,7 +108,7 @@ impl Replica {
     }
 
     /// Handles a message from the writer.
-    pub(super) fn hear(&mut self, news: ToReplica, out: &mut Vec<Out>) {
+    pub(super) fn on_message(&mut self, news: ToReplica, out: &mut Vec<WriterOutput>) {
         let heard = match news {
             ToReplica::Welcome(welcome) => {
                 self.begin(welcome);
@@ -164,7 +164,7 @@ impl Replica {
     }
 
     /// Applies the log that has become durable.
-    fn replay(&mut self, durable: Durable, out: &mut Vec<Out>) -> Result<(), OrderError> {
+    fn replay(&mut self, durable: Durable, out: &mut Vec<WriterOutput>) -> Result<(), OrderError> {
         let Some(follower) = &mut self.follower else { return Ok(()) };
         let forgets = self.mutant == Some(Mutant::ReplicaLosesRecords);
         let latches_singly = self.mutant == Some(Mutant::ReplicaLatchesSingly);
@@ -175,7 +175,7 @@ impl Replica {
                 let record = located.record()?;
                 if let Some(cached) = follower.cache.get_mut(&record.page) {
                     if let Err(error) = bring_up(cached, &record) {
-                        out.push(Out::Unfit { page: record.page, error });
+                        out.push(WriterOutput::ApplyFailed { page: record.page, error });
                     }
                     changed.insert(record.page);
                     if latches_singly {
@@ -191,14 +191,14 @@ impl Replica {
         }
         follower.store.caught_up(durable);
         follower.is_ready |= durable.vdl >= follower.begins;
-        out.push(Out::Heard { vdl: durable.vdl });
+        out.push(WriterOutput::ReplicaAdvanced { vdl: durable.vdl });
         changed.into_iter().for_each(|page| follower.show(page, out));
         Ok(())
     }
 
     /// Starts loading some random pages, and schedules the next step.
-    pub(super) fn step(&mut self, out: &mut Vec<Out>) {
-        out.push(Out::Timer { after: self.rng.exponential(LOAD_GAP) + 1, timer: Timer::Client });
+    pub(super) fn step(&mut self, out: &mut Vec<WriterOutput>) {
+        out.push(WriterOutput::Timer { after: self.rng.exponential(LOAD_GAP) + 1, timer: Timer::Client });
         let Some(follower) = self.follower.as_mut().filter(|follower| follower.is_ready) else { return };
         if self.groups == 0 || follower.beside.len() >= LOADS_MAX {
             return;
@@ -223,14 +223,14 @@ impl Replica {
     }
 
     /// Adds the loaded pages to the cache, after applying the records buffered for them.
-    pub(super) fn tell(&mut self, out: &mut Vec<Out>) {
+    pub(super) fn install_loaded_pages(&mut self, out: &mut Vec<WriterOutput>) {
         for (life, page, image) in self.loaded.take() {
             let Some(follower) = self.follower.as_mut().filter(|_| life == self.life) else { continue };
             let beside = follower.beside.remove(&page).unwrap_or_default();
             let Some(mut image) = image else { continue };
             for record in beside.iter().flat_map(Located::record) {
                 if let Err(error) = bring_up(&mut image, &record) {
-                    out.push(Out::Unfit { page, error });
+                    out.push(WriterOutput::ApplyFailed { page, error });
                 }
             }
             while follower.cache.len() >= CACHE_PAGES {
@@ -246,9 +246,9 @@ impl Replica {
 
 impl Follower {
     /// Reports a cached page to the invariant checks.
-    fn show(&self, page: PageId, out: &mut Vec<Out>) {
+    fn show(&self, page: PageId, out: &mut Vec<WriterOutput>) {
         if let Some(image) = self.cache.get(&page) {
-            out.push(Out::Cached { page, applied: self.store.applied(), image: image.clone() });
+            out.push(WriterOutput::Cached { page, applied: self.store.applied(), image: image.clone() });
         }
     }
 }

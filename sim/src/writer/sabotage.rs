@@ -12,7 +12,7 @@ use sextant_redo::{
 use crate::mutant::Mutant;
 
 /// What a mutant does with a request.
-pub(super) enum Fate {
+pub(super) enum RequestAction {
     Send,
     /// Sends the request to this other node.
     SendTo(usize),
@@ -78,12 +78,12 @@ impl Sabotage {
         (node, link, id): (usize, u64, u64),
         request: &mut Request,
         is_opening: bool,
-    ) -> Fate {
+    ) -> RequestAction {
         match request {
             Request::Append(append) => self.append(node, append),
             Request::CreateSegment { segment, kind, .. } => {
                 self.copy(*segment, node).is_tail = *kind == SegmentKind::Tail;
-                Fate::Send
+                RequestAction::Send
             }
             Request::OpenSegment { segment, .. } => {
                 let copy = self.copy(*segment, node);
@@ -91,7 +91,7 @@ impl Sabotage {
                 if is_opening {
                     copy.opening.insert(id, Vec::new());
                 }
-                Fate::Send
+                RequestAction::Send
             }
             Request::Truncate { segment, epochs, ranges } => {
                 let is_aligning = ranges.last().is_none_or(|range| range.epoch < epochs.volume);
@@ -105,13 +105,13 @@ impl Sabotage {
                     .clone()
                     .map(|state| Reply::State(SegmentState { truncations: ranges.clone(), ..state }));
                 match (mutant, believed) {
-                    (Mutant::NoAlign, Some(believed)) if is_aligning => Fate::Answer(believed),
-                    (Mutant::TruncateUnheard, Some(believed)) => Fate::SendAndAnswer(believed),
+                    (Mutant::NoAlign, Some(believed)) if is_aligning => RequestAction::Answer(believed),
+                    (Mutant::TruncateUnheard, Some(believed)) => RequestAction::SendAndAnswer(believed),
                     _ => {
                         let wanted = ranges.clone();
                         forge_ranges(mutant, copy, ranges);
                         copy.told = Some((wanted, ranges.clone()));
-                        Fate::Send
+                        RequestAction::Send
                     }
                 }
             }
@@ -126,33 +126,35 @@ impl Sabotage {
                     let last = |of| self.last.get(&of).copied().unwrap_or_default();
                     *required_scl = last(Some(*segment)).max(*required_scl);
                     *read_point = last(None).max(*read_point);
-                    Fate::Send
+                    RequestAction::Send
                 }
-                _ => Fate::Send,
+                _ => RequestAction::Send,
             },
             Request::ReadChain { segment, .. } if self.mutant == Mutant::LaggingChain => {
                 self.another(*segment, node, 1)
             }
             Request::ReadLog { segment, after, .. } if self.mutant == Mutant::SamePeer => {
-                Fate::SendTo(*self.peers.entry((*segment, *after)).or_insert(node))
+                RequestAction::SendTo(*self.peers.entry((*segment, *after)).or_insert(node))
             }
             Request::ObsoleteRanges { segment, .. } if self.mutant == Mutant::ForgetEarly => {
                 let known = self.copy(*segment, node).state.iter().flat_map(|state| &state.truncations);
-                Fate::Answer(Reply::ObsoleteRanges(known.map(|range| range.epoch).collect()))
+                RequestAction::Answer(Reply::ObsoleteRanges(known.map(|range| range.epoch).collect()))
             }
-            Request::Advance { .. } if self.mutant == Mutant::TellNothing => Fate::Lose,
-            _ => Fate::Send,
+            Request::Advance { .. } if self.mutant == Mutant::TellNothing => RequestAction::Lose,
+            _ => RequestAction::Send,
         }
     }
 
     /// Redirects a request to the copy that is `places` positions after that of `node`.
-    fn another(&self, segment: SegmentId, node: usize, places: usize) -> Fate {
+    fn another(&self, segment: SegmentId, node: usize, places: usize) -> RequestAction {
         let nodes: Vec<usize> = self.copies.get(&segment).into_iter().flatten().map(|(n, _)| *n).collect();
         let at = nodes.iter().position(|known| *known == node).unwrap_or(0);
-        nodes.get((at + places) % nodes.len().max(1)).map_or(Fate::Send, |other| Fate::SendTo(*other))
+        nodes
+            .get((at + places) % nodes.len().max(1))
+            .map_or(RequestAction::Send, |other| RequestAction::SendTo(*other))
     }
 
-    fn append(&mut self, node: usize, append: &mut Append) -> Fate {
+    fn append(&mut self, node: usize, append: &mut Append) -> RequestAction {
         let header = BatchHeader::decode(&append.batch).expect("the driver sends batches");
         for of in [None, Some(append.segment)] {
             let last = self.last.entry(of).or_default();
@@ -160,12 +162,12 @@ impl Sabotage {
         }
         let is_new = self.sent.insert((node, append.segment, header.first));
         match self.mutant {
-            Mutant::NoResend if !is_new => return Fate::Lose,
+            Mutant::NoResend if !is_new => return RequestAction::Lose,
             Mutant::VdlInsideMtr => append.batch = encode_again(&append.batch, header.vdl, true),
             Mutant::VdlAhead => append.batch = encode_again(&append.batch, header.last, false),
             _ => {}
         }
-        Fate::Send
+        RequestAction::Send
     }
 
     /// Records and possibly alters a node's reply. Returns additional forged replies for the driver.

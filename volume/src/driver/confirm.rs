@@ -12,7 +12,7 @@ use sextant_redo::wire::{Reply, Request};
 use tokio::sync::oneshot;
 
 use super::Driver;
-use super::copies::{Flying, next_reply};
+use super::copies::{InFlightRequest, next_reply};
 use crate::VolumeError;
 use crate::host::timeout;
 use crate::quorum::MemberSet;
@@ -79,7 +79,7 @@ impl Driver {
             (members, of.membership.quorums().read.clone(), request, of.segment.pg)
         };
         let ask = |(member, node): (usize, usize)| Some((member, self.start_call(node, &request).ok()?));
-        let mut flying: Vec<Flying> = members.into_iter().filter_map(ask).collect();
+        let mut flying: Vec<InFlightRequest> = members.into_iter().filter_map(ask).collect();
         let mut answered = MemberSet::EMPTY;
         let all = async {
             while !quorum.met(answered) && !flying.is_empty() {

@@ -54,7 +54,7 @@ impl HedgeBudget {
     }
 }
 
-pub(super) type Flying = (usize, oneshot::Receiver<Reply>);
+pub(super) type InFlightRequest = (usize, oneshot::Receiver<Reply>);
 
 /// The LSN at which a page is read, for reads below the VDL.
 #[derive(Debug, Clone, Copy)]
@@ -74,14 +74,14 @@ pub(super) struct Copies {
 }
 
 /// A request for pages.
-pub(super) struct Question {
+pub(super) struct PageRequest {
     pub(super) request: Request,
     /// The statement that needs the pages, if any.
     pub(super) statement: Option<StatementId>,
 }
 
 /// A node's reply, and the time since the first copy was asked.
-pub(super) struct Answer {
+pub(super) struct CopyResponse {
     pub(super) node: usize,
     pub(super) reply: Result<Reply, CallError>,
     pub(super) time: Duration,
@@ -153,17 +153,17 @@ impl Driver {
     }
 
     /// Tries the copies in order, moving on when one fails or is slow, until `accept` accepts a response.
-    pub(super) async fn ask_copies<T>(
+    pub(super) async fn read_from_copies<T>(
         &self,
         copies: Copies,
-        question: &Question,
+        question: &PageRequest,
         failure: &mut Failure,
-        accept: impl Fn(Answer, &mut Failure) -> Result<T, String>,
+        accept: impl Fn(CopyResponse, &mut Failure) -> Result<T, String>,
     ) -> Option<T> {
         let mut nodes = copies.nodes;
         nodes.reverse();
         let started = self.host.now();
-        let mut flying: Vec<Flying> = Vec::with_capacity(2);
+        let mut flying: Vec<InFlightRequest> = Vec::with_capacity(2);
         let mut patience = ROUND;
         loop {
             if flying.is_empty() {
@@ -175,7 +175,7 @@ impl Driver {
             let wait = if nodes.is_empty() { left } else { patience.min(left) };
             match timeout(&*self.host, wait, next_reply(&mut flying)).await {
                 Some((node, reply)) => {
-                    let answer = Answer { node, reply, time: self.since(started) };
+                    let answer = CopyResponse { node, reply, time: self.since(started) };
                     match accept(answer, failure) {
                         Ok(accepted) => return Some(accepted),
                         Err(error) => failure.last = error,
@@ -201,8 +201,8 @@ impl Driver {
     fn send_read(
         &self,
         node: usize,
-        question: &Question,
-        flying: &mut Vec<Flying>,
+        question: &PageRequest,
+        flying: &mut Vec<InFlightRequest>,
         failure: &mut Failure,
     ) -> Option<Duration> {
         match self.start_call_for(question.statement, node, &question.request) {
@@ -224,7 +224,7 @@ impl Driver {
     }
 
     /// Records the outstanding requests as slow, so that the next read goes elsewhere even if they never complete.
-    fn record_slow(&self, slow: &[Flying], time: Duration, question: &Question) {
+    fn record_slow(&self, slow: &[InFlightRequest], time: Duration, question: &PageRequest) {
         let mut core = self.core.borrow_mut();
         let pages = pages_read(&question.request);
         slow.iter().for_each(|(node, _)| core.nodes[*node].record_read_latency(time, pages));
@@ -245,7 +245,7 @@ pub(super) fn pages_read(request: &Request) -> usize {
 }
 
 /// Waits for the first reply among the in-flight requests and removes that request from the list.
-pub(super) async fn next_reply(flying: &mut Vec<Flying>) -> (usize, Result<Reply, CallError>) {
+pub(super) async fn next_reply(flying: &mut Vec<InFlightRequest>) -> (usize, Result<Reply, CallError>) {
     poll_fn(|cx| {
         for at in 0..flying.len() {
             let (node, reply) = &mut flying[at];

@@ -66,7 +66,7 @@ impl Driver {
         if state.truncations != ranges {
             state = self.truncate_segment(at, ranges).await?;
         }
-        let mut scl = self.try_one(at, state.scl).await?;
+        let mut scl = self.probe_with_one_batch(at, state.scl).await?;
         loop {
             {
                 let mut core = self.core.borrow_mut();
@@ -91,11 +91,11 @@ impl Driver {
 
     /// Probes a segment that rejected a batch by sending it a single batch, so that an overloaded or full node does not get its
     /// whole backlog on every retry. Returns the segment's SCL.
-    async fn try_one(&self, at: Place, scl: Lsn) -> Result<Lsn, CallError> {
+    async fn probe_with_one_batch(&self, at: Place, scl: Lsn) -> Result<Lsn, CallError> {
         let batch = {
             let core = self.core.borrow();
             let refused = core.groups[at.group].members[at.member].refused;
-            refused.then(|| core.kept_behind(at.group, scl)).flatten()
+            refused.then(|| core.retained_batch_after(at.group, scl)).flatten()
         };
         let scl = match batch {
             Some(batch) => match self.call_append(at, batch).await? {

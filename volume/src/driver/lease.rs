@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::Driver;
 use crate::host::Moment;
-use crate::renewer::{Pulse, Renewer};
+use crate::renewer::{DriverHeartbeat, Renewer};
 
 /// The interval between the driver's heartbeats to the renewer.
 const PULSE: Duration = Duration::from_secs(1);
@@ -36,7 +36,7 @@ impl Driver {
     }
 
     /// Notifies the renewer of the current epoch, and of whether the driver is about to request the next one.
-    pub(crate) fn tell_renewer(&self, reopens: bool) {
-        self.pulse.send_replace(Pulse { epoch: self.epoch.get(), reopens, at: self.host.now() });
+    pub(crate) fn notify_renewer(&self, reopens: bool) {
+        self.pulse.send_replace(DriverHeartbeat { epoch: self.epoch.get(), reopens, at: self.host.now() });
     }
 }

@@ -207,7 +207,7 @@ impl Driver {
         if std::mem::take(&mut core.member(at).live) {
             tracing::warn!(node = %core.nodes[node].id, group, %error, "a segment rejected a batch; resynchronizing it");
             core.nodes[node].last_error = Some(error.to_string());
-            core.set_away(at);
+            core.mark_not_live(at);
             core.member(at).refused = true;
             let driver = Rc::clone(self);
             self.host.spawn(Box::pin(async move {
@@ -228,7 +228,7 @@ impl Driver {
         }
         state.last_error = Some(why);
         for at in core.places_on(node) {
-            core.set_away(at);
+            core.mark_not_live(at);
             core.member(at).queued = false;
         }
         drop(core);

@@ -14,7 +14,7 @@ use sextant_redo::{Feature, Lsn, VolumeEpoch, frame};
 use super::state::{Core, Group, Outgoing};
 use super::{Driver, TICK};
 use crate::metrics::METRICS;
-use crate::outages::Line;
+use crate::outages::OutageMessage;
 use crate::recovery::Place;
 use crate::status::{GroupStatus, MemberStatus, NodeStatus};
 use crate::tracker::Tracker;
@@ -53,13 +53,13 @@ impl Driver {
         }
         for line in self.outages.borrow_mut().note(&mut groups, &nodes, self.host.now()) {
             match line {
-                Line::Error(text) => tracing::error!("{text}"),
-                Line::Warning(text) => tracing::warn!("{text}"),
-                Line::Info(text) => tracing::info!("{text}"),
+                OutageMessage::Error(text) => tracing::error!("{text}"),
+                OutageMessage::Warning(text) => tracing::warn!("{text}"),
+                OutageMessage::Info(text) => tracing::info!("{text}"),
             }
         }
         if check_stalls {
-            self.show();
+            self.update_alert_metrics();
         }
         let mut published = shared.members.lock();
         published.1 = nodes;
@@ -79,7 +79,7 @@ impl Driver {
     }
 
     /// Updates the metrics that alerts depend on.
-    fn show(&self) {
+    fn update_alert_metrics(&self) {
         METRICS.epoch.set(self.epoch.get().0 as i64);
         METRICS.lease_age.set(self.lease.age().as_secs_f64());
         let Some(shared) = self.shared.get() else { return };
@@ -99,7 +99,7 @@ impl Group {
     fn is_at_rest(&self) -> bool {
         let rests = |member: usize| {
             let member = &self.members[member];
-            let is_told = !member.kind.is_full() || member.told.1 >= self.last;
+            let is_told = !member.kind.is_full() || member.last_advance.1 >= self.last;
             member.live && !member.joining && member.sent_to <= member.scl && is_told
         };
         let membership = &self.membership;
@@ -142,7 +142,7 @@ impl Core {
                 }
                 tracing::debug!(node = %self.nodes[node].id, group = at.group, %scl, "a segment has a gap in its log; resending");
                 if !self.go_live(at, scl) {
-                    self.set_away(at);
+                    self.mark_not_live(at);
                     lagging.push(at);
                 }
             }
@@ -169,14 +169,15 @@ impl Core {
             for member in group.membership.members() {
                 let member = &mut group.members[member];
                 // Always update a member that is catching up: it may have missed earlier updates and may be waiting for this one.
-                let knows = member.live && (member.told == points || member.told.1 >= group.last);
+                let knows =
+                    member.live && (member.last_advance == points || member.last_advance.1 >= group.last);
                 let can_wait = is_unwritten && member.live && unwritten >= UNWRITTEN_TOLD_MAX;
                 let is_due = free[member.node] && member.kind.is_full() && !knows && !can_wait;
                 let Some(link) = self.nodes[member.node].link.as_mut().filter(|_| is_due) else { continue };
                 unwritten += usize::from(is_unwritten);
                 let id = request_id(None, self.next_request);
                 self.next_request = self.next_request.wrapping_add(1);
-                member.told = points;
+                member.last_advance = points;
                 let advance =
                     Request::Advance { segment: group.segment, epochs, vdl: points.0, pgmrpl: points.1 };
                 let mut frame = Vec::new();

@@ -107,7 +107,7 @@ impl Driver {
             shared.feed.bound().set(info.region.rpo_ms);
             if info.region.follows.is_some() && !shared.feed.is_relayed() {
                 // The volume has become a follower, so this writer must stop. The next opening takes the other region's log.
-                self.hand_over.wish(self.setup.instance.name.clone());
+                self.hand_over.request(self.setup.instance.name.clone());
             }
         }
         // An opening in progress keeps the members from its grant.
@@ -150,7 +150,7 @@ impl Driver {
                     return;
                 }
                 tracing::warn!(group = at.group, member = at.member, %error, "a segment did not record the new membership; resynchronizing it");
-                core.set_away(at);
+                core.mark_not_live(at);
                 drop(core);
                 self.spawn_join(at);
             }
@@ -224,7 +224,7 @@ impl Core {
         }
         let change = change?;
         for member in change.left {
-            self.set_away(Place { group: index, member });
+            self.mark_not_live(Place { group: index, member });
         }
         for member in change.joined {
             let told =

@@ -59,11 +59,11 @@ use crate::hand_over::HandOver;
 use crate::host::{Host, Moment, timeout};
 use crate::lease::Lease;
 use crate::log::Log;
-use crate::lost::Lost;
+use crate::lost::LossSignal;
 use crate::outages::Outages;
 use crate::past::Past;
 use crate::recovery::{Outcome, Place, Recovery};
-use crate::renewer::Pulse;
+use crate::renewer::DriverHeartbeat;
 use crate::rounds::Rounds;
 use crate::status::{GroupStatus, NodeStatus};
 use crate::tracker::Tracker;
@@ -72,7 +72,7 @@ use confirm::Confirmations;
 pub(crate) use copies::ReadPoint;
 pub(crate) use opening::Attempt;
 pub(crate) use read::PageRead;
-pub(crate) use read_many::{PagesCame, PagesRead};
+pub(crate) use read_many::{PagesRead, PagesReply};
 use state::Core;
 
 /// The interval between periodic checks.
@@ -108,7 +108,7 @@ impl Setup {
 pub(crate) struct Shared {
     pub(crate) log: Log,
     pub(crate) commits: CommitQueue,
-    pub(crate) lost: Arc<Lost>,
+    pub(crate) lost: Arc<LossSignal>,
     pub(crate) lease: Arc<Lease>,
     pub(crate) hand_over: Arc<HandOver>,
     pub(crate) members: Mutex<(Vec<GroupStatus>, Vec<NodeStatus>)>,
@@ -149,7 +149,7 @@ pub(crate) enum Command {
     },
     ReadPages {
         wanted: PagesRead,
-        reply: oneshot::Sender<Option<PagesCame>>,
+        reply: oneshot::Sender<Option<PagesReply>>,
     },
     Grow {
         /// The statement that needs the space, if any.
@@ -185,11 +185,11 @@ pub(crate) struct Driver {
     pub(crate) core: RefCell<Core>,
     /// Notified when a connection or a member changes.
     pub(crate) changed: Notify,
-    pub(crate) lost: Arc<Lost>,
+    pub(crate) lost: Arc<LossSignal>,
     pub(crate) lease: Arc<Lease>,
     pub(crate) hand_over: Arc<HandOver>,
     /// The heartbeat channel to the lease renewal thread.
-    pulse: watch::Sender<Pulse>,
+    pulse: watch::Sender<DriverHeartbeat>,
     pub(crate) confirmations: RefCell<Confirmations>,
     /// Present once the volume is open.
     pub(crate) shared: OnceCell<Arc<Shared>>,
@@ -235,7 +235,7 @@ impl Driver {
         let lease = Duration::from_millis(grant.lease_ms);
         self.lease.renewed(asked, lease);
         let is_first = self.epoch.replace(grant.epoch) == VolumeEpoch(0);
-        self.tell_renewer(false);
+        self.notify_renewer(false);
         self.outdated.set(false);
         self.granted.replace(grant.volume.pgs.clone());
         {
@@ -405,9 +405,9 @@ impl Driver {
             let mut core = self.core.borrow_mut();
             let Some(tracker) = core.tracker.as_ref().filter(|_| !core.stopped) else { return };
             let (vcl, vdl) = (tracker.vcl(), tracker.vdl());
-            if let Some(last) = core.on_the_way.take_if(|last| *last <= vcl) {
+            if let Some(last) = core.round_in_flight.take_if(|last| *last <= vcl) {
                 let took = core.commits.end(self.host.now(), shared.log.gathered().waiting);
-                core.tell_round(last, took, &shared.rounds);
+                core.log_round_duration(last, took, &shared.rounds);
                 shared.log.set_busy(false);
             }
             (vcl, vdl)

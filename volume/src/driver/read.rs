@@ -8,7 +8,7 @@ use sextant_redo::wire::{Reply, Request};
 use sextant_redo::{Lsn, Page, PageId, StatementId, page};
 
 use super::Driver;
-use super::copies::{Answer, Failure, Question, ReadPoint};
+use super::copies::{CopyResponse, Failure, PageRequest, ReadPoint};
 use crate::VolumeError;
 use crate::metrics::METRICS;
 
@@ -70,14 +70,14 @@ impl Driver {
             read_point: copies.at.lsn,
             required_scl: copies.at.required_scl,
         };
-        let question = Question { request, statement };
+        let question = PageRequest { request, statement };
         let accept = |answer, failure: &mut Failure| self.check_page(answer, wanted, failure);
-        self.ask_copies(copies, &question, failure, accept).await
+        self.read_from_copies(copies, &question, failure, accept).await
     }
 
     fn check_page(
         &self,
-        Answer { node, reply, time }: Answer,
+        CopyResponse { node, reply, time }: CopyResponse,
         PageRead { page, statement, .. }: PageRead,
         failure: &mut Failure,
     ) -> Result<Page, String> {

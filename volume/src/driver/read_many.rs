@@ -9,7 +9,7 @@ use sextant_redo::wire::{PageResult, Reply, Request};
 use sextant_redo::{Feature, NodeId, PageId, StatementId};
 
 use super::Driver;
-use super::copies::{Answer, Failure, Question, ReadPoint};
+use super::copies::{CopyResponse, Failure, PageRequest, ReadPoint};
 use crate::metrics::METRICS;
 
 /// A request to read several pages together.
@@ -27,7 +27,7 @@ pub(crate) struct PagesRead {
 
 /// A copy's reply to a multi-page read.
 #[derive(Debug)]
-pub(crate) struct PagesCame {
+pub(crate) struct PagesReply {
     pub(crate) from: NodeId,
     /// One image or filtered page per requested page. They are not verified yet, because that would slow down the shared driver
     /// thread.
@@ -36,7 +36,7 @@ pub(crate) struct PagesCame {
 
 impl Driver {
     /// Reads several pages at the current VDL, or at an earlier point; `None` if no copy answers.
-    pub(crate) async fn read_pages(&self, wanted: PagesRead) -> Option<PagesCame> {
+    pub(crate) async fn read_pages(&self, wanted: PagesRead) -> Option<PagesReply> {
         let PagesRead { pages, at, statement, selection } = wanted;
         let (group, count) = (self.setup.geometry.pg_of(*pages.first()?).0 as usize, pages.len());
         let mut failure = Failure::none_asked();
@@ -50,12 +50,12 @@ impl Driver {
             pages,
             selection,
         };
-        let question = Question { request, statement };
+        let question = PageRequest { request, statement };
         let accept = |answer, _: &mut Failure| self.take_pages(answer, (count, needs), statement);
-        let mut came = self.ask_copies(copies, &question, &mut failure, accept).await;
+        let mut came = self.read_from_copies(copies, &question, &mut failure, accept).await;
         match &mut came {
             // A page that this volume has not written must come from its origin, which a single-page read handles.
-            Some(PagesCame { reply: Reply::PageResults(results), .. }) if self.setup.origin.is_some() => {
+            Some(PagesReply { reply: Reply::PageResults(results), .. }) if self.setup.origin.is_some() => {
                 let unwritten = results.iter_mut().filter(|result| **result == PageResult::Zero);
                 unwritten.for_each(|result| *result = PageResult::Failed);
             }
@@ -71,10 +71,10 @@ impl Driver {
 
     fn take_pages(
         &self,
-        Answer { node, reply, time }: Answer,
+        CopyResponse { node, reply, time }: CopyResponse,
         (count, kind): (usize, Feature),
         statement: Option<StatementId>,
-    ) -> Result<PagesCame, String> {
+    ) -> Result<PagesReply, String> {
         let from = self.core.borrow().nodes[node].id;
         let label = from.to_string();
         let failed = |result, why: String| {
@@ -101,6 +101,6 @@ impl Driver {
         } else {
             tracing::debug!(statement, node = %from, pages = count, ms, "pages came from storage");
         }
-        Ok(PagesCame { from, reply })
+        Ok(PagesReply { from, reply })
     }
 }

@@ -19,8 +19,8 @@ use sextant_redo::{BatchName, PgId, VolumeEpoch, frame};
 
 use super::state::{BATCH_HEAD, Core, Group, Link, OutBatch, Outgoing};
 use super::{Driver, Shared};
-use crate::group_commit::Next;
-use crate::log::{Filled, Round};
+use crate::group_commit::SendDecision;
+use crate::log::{ClosedBatch, Round};
 use crate::metrics::METRICS;
 use crate::recovery::Place;
 use crate::tracker::SealedBatch;
@@ -41,19 +41,19 @@ impl Driver {
         let Some(shared) = self.shared.get() else { return };
         let mut core = self.core.borrow_mut();
         core.round_due = None;
-        if core.stopped || core.on_the_way.is_some() {
+        if core.stopped || core.round_in_flight.is_some() {
             return;
         }
         let (now, why, waiting) = loop {
             let (now, gathered) = (self.host.now(), shared.log.gathered());
             match core.commits.next(now, gathered) {
-                Next::Nothing => return,
-                Next::At(then) => {
+                SendDecision::Nothing => return,
+                SendDecision::At(then) => {
                     if !shared.log.expect_commits(core.commits.expected(now)) {
                         return core.round_due = Some(then);
                     }
                 }
-                Next::Now(why) => break (now, why, gathered.waiting),
+                SendDecision::Now(why) => break (now, why, gathered.waiting),
             }
         };
         let Some(round) = shared.log.take() else { return };
@@ -78,7 +78,7 @@ impl Core {
         let read_floor = shared.read_floor().min(vdl);
         let mut grown = Vec::with_capacity(round.batches.len());
         let mut sealed = Vec::with_capacity(round.batches.len());
-        for Filled { group, start, mut builder } in round.batches {
+        for ClosedBatch { group, start, mut builder } in round.batches {
             let (header, bytes) = builder.seal_at(micros, vdl, read_floor);
             tracker.sealed(SealedBatch {
                 group,
@@ -101,7 +101,7 @@ impl Core {
         shared.rounds.sent(round.last, names);
         shared.feed.round(sealed, round.last);
         tracker.round_end(round.last);
-        self.on_the_way = Some(round.last);
+        self.round_in_flight = Some(round.last);
         for group in grown {
             for member in 0..self.groups[group].members.len() {
                 self.enqueue(Place { group, member });

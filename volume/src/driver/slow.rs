@@ -11,7 +11,7 @@ use crate::rounds::Rounds;
 
 impl Core {
     /// Logs that the round ending at `last` became durable after `took`, as a warning if it was slow.
-    pub(super) fn tell_round(&self, last: Lsn, took: Duration, rounds: &Rounds) {
+    pub(super) fn log_round_duration(&self, last: Lsn, took: Duration, rounds: &Rounds) {
         let ms = took.as_millis() as u64;
         if took >= LONG {
             tracing::warn!(

@@ -209,7 +209,7 @@ pub(crate) struct Member {
     /// The SCL and acknowledgement count at the last tick.
     pub(crate) seen: (Lsn, u64),
     /// The VDL and PGMRPL in the last `Advance` request to this member.
-    pub(crate) told: (Lsn, Lsn),
+    pub(crate) last_advance: (Lsn, Lsn),
 }
 
 pub(crate) struct Group {
@@ -245,7 +245,7 @@ impl Member {
             queued: false,
             acks: 0,
             seen: (Lsn::ZERO, 0),
-            told: (Lsn::ZERO, Lsn::ZERO),
+            last_advance: (Lsn::ZERO, Lsn::ZERO),
         }
     }
 }
@@ -281,7 +281,7 @@ pub(crate) struct Core {
     /// The truncation ranges that the opening settled on.
     pub(crate) ranges: Vec<TruncationRange>,
     /// The last LSN of the round in flight, until all of it is durable.
-    pub(crate) on_the_way: Option<Lsn>,
+    pub(crate) round_in_flight: Option<Lsn>,
     /// The node that most recently acknowledged log.
     pub(crate) acked_last: usize,
     pub(crate) commits: GroupCommit,
@@ -303,7 +303,7 @@ impl Core {
             nodes: Vec::new(),
             tracker: None,
             ranges: Vec::new(),
-            on_the_way: None,
+            round_in_flight: None,
             acked_last: 0,
             commits: GroupCommit::default(),
             round_due: None,
@@ -441,7 +441,7 @@ impl Core {
         member.scl = scl;
         if seamless {
             member.live = true;
-            member.told = (Lsn::ZERO, Lsn::ZERO);
+            member.last_advance = (Lsn::ZERO, Lsn::ZERO);
             member.next = group.log_base + at_batch as u64;
         }
         self.record_scl(at, scl);
@@ -453,7 +453,7 @@ impl Core {
     }
 
     /// Returns the retained batch that directly follows `scl` in the group's log.
-    pub(crate) fn kept_behind(&self, group: usize, scl: Lsn) -> Option<Bytes> {
+    pub(crate) fn retained_batch_after(&self, group: usize, scl: Lsn) -> Option<Bytes> {
         let group = &self.groups[group];
         let next = group.log.get(group.first_beyond(scl))?;
         (next.prev_pg <= scl).then(|| next.bytes.clone())
@@ -471,7 +471,7 @@ impl Core {
     }
 
     /// Stops sending to a segment until it has rejoined.
-    pub(crate) fn set_away(&mut self, at: Place) {
+    pub(crate) fn mark_not_live(&mut self, at: Place) {
         let member = self.member(at);
         member.live = false;
         member.sent_to = Lsn::ZERO;

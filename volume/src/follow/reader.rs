@@ -145,7 +145,11 @@ impl PageSource for PageReader {
         read_point: Lsn,
         required_scl: Lsn,
     ) -> BoxFuture<'_, Vec<Option<PageImage>>> {
-        Box::pin(images::ask(&self.commands, pages, Some(ReadPoint { lsn: read_point, required_scl })))
+        Box::pin(images::request_pages(
+            &self.commands,
+            pages,
+            Some(ReadPoint { lsn: read_point, required_scl }),
+        ))
     }
 
     fn cut_several(
@@ -155,7 +159,7 @@ impl PageSource for PageReader {
         required_scl: Lsn,
         selection: &Arc<Selection>,
     ) -> Excerpts {
-        images::ask_excerpts(
+        images::request_filtered_pages(
             &self.commands,
             pages,
             Some(ReadPoint { lsn: read_point, required_scl }),

@@ -28,7 +28,7 @@ pub struct ReplicaStore {
     visible: AtomicU64,
     /// The timestamp of the writer's report for the visible LSN, in microseconds of the writer's clock.
     said_at: AtomicI64,
-    sight: Mutex<Sight>,
+    sight: Mutex<CatalogLsns>,
     /// A counter that wakes waiters when one of the LSNs advances.
     moved: watch::Sender<u64>,
     /// The reason why replication has ended, once it has.
@@ -44,7 +44,7 @@ struct ReadFrom {
 
 /// The catalog LSNs that limit the visible LSN.
 #[derive(Debug, Clone, Copy)]
-struct Sight {
+struct CatalogLsns {
     /// The last applied commit that changed the catalog.
     changed: Lsn,
     /// The LSN as of which the catalog in use was loaded.
@@ -62,7 +62,7 @@ impl ReplicaStore {
             applied: AtomicU64::new(begins.0),
             visible: AtomicU64::new(begins.0),
             said_at: AtomicI64::new(0),
-            sight: Mutex::new(Sight { changed: Lsn::ZERO, read: begins }),
+            sight: Mutex::new(CatalogLsns { changed: Lsn::ZERO, read: begins }),
             moved: watch::Sender::new(0),
             ended: watch::Sender::new(None),
         })

@@ -10,12 +10,12 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use sextant_history::archive::{Archive, open as open_archive};
 use sextant_history::catalog::read_entry;
-use sextant_history::page::{PageChain, PastError, PastPage};
+use sextant_history::page::{PageChain, PageHistoryError, PastPage};
 use sextant_history::volume::VolumeHistory;
 use sextant_redo::{Copying, Geometry, Origin, Page, PageId, page};
 use tokio::sync::mpsc;
 
-use super::{Past, Wanted};
+use super::{ArchivedPageRequest, Past};
 
 /// The maximum number of concurrent page reads.
 const AT_ONCE: usize = 32;
@@ -41,9 +41,9 @@ fn text(error: impl std::fmt::Display) -> String {
 
 /// Serves page requests until all senders are dropped. If the history cannot be opened, fails all waiting requests and returns,
 /// and the next request starts a new thread.
-pub(super) async fn serve(origin: Origin, mut wanted: mpsc::UnboundedReceiver<Wanted>) {
+pub(super) async fn serve(origin: Origin, mut wanted: mpsc::UnboundedReceiver<ArchivedPageRequest>) {
     let served = match open_archive(&origin.archive) {
-        Ok(archive) => answer(&origin, &archive, &Past::new, &mut wanted).await,
+        Ok(archive) => serve_requests(&origin, &archive, &Past::new, &mut wanted).await,
         Err(error) => Err(text(error)),
     };
     if let Err(why) = served {
@@ -53,11 +53,11 @@ pub(super) async fn serve(origin: Origin, mut wanted: mpsc::UnboundedReceiver<Wa
 
 /// Opens the history at the first request and serves requests until all senders are dropped. If opening fails, that first request
 /// gets the error.
-pub(super) async fn answer(
+pub(super) async fn serve_requests(
     origin: &Origin,
     archive: &dyn Archive,
     before: Before<'_>,
-    wanted: &mut mpsc::UnboundedReceiver<Wanted>,
+    wanted: &mut mpsc::UnboundedReceiver<ArchivedPageRequest>,
 ) -> Result<(), String> {
     let Some(first) = wanted.recv().await else { return Ok(()) };
     // Send errors are ignored here and below, because the requester may have stopped waiting.
@@ -68,7 +68,8 @@ pub(super) async fn answer(
             return Err(why);
         }
     };
-    let read = |Wanted { page, reply }| async move { drop(reply.send(archived.page(page).await)) };
+    let read =
+        |ArchivedPageRequest { page, reply }| async move { drop(reply.send(archived.page(page).await)) };
     let mut reading = FuturesUnordered::new();
     reading.push(read(first));
     loop {
@@ -83,9 +84,9 @@ pub(super) async fn answer(
     }
 }
 
-fn refuse(mut wanted: mpsc::UnboundedReceiver<Wanted>, why: &str) {
+fn refuse(mut wanted: mpsc::UnboundedReceiver<ArchivedPageRequest>, why: &str) {
     wanted.close();
-    while let Ok(Wanted { reply, .. }) = wanted.try_recv() {
+    while let Ok(ArchivedPageRequest { reply, .. }) = wanted.try_recv() {
         let _ = reply.send(Err(why.to_owned()));
     }
 }
@@ -153,6 +154,6 @@ impl<'a> Archived<'a> {
 
     fn build(&self, page: PageId, changes: PageChain, ground: Page) -> Result<Page, String> {
         let point = self.origin.lsn;
-        changes.build(ground).map_err(|source| text(PastError::Unfit { page, point, source }))
+        changes.build(ground).map_err(|source| text(PageHistoryError::Unfit { page, point, source }))
     }
 }

@@ -88,7 +88,7 @@ pub(super) async fn catch_up<'a>(
         if goal.is_some_and(|goal| archived >= goal) {
             return Ok(history);
         }
-        nodes.ask(requests).await;
+        nodes.call_all(requests).await;
         // Only log below the goal counts as progress, because another group may keep archiving new log indefinitely.
         let reached = |pg: &PgInfo| archived_of(pg.pg).min(goal.unwrap_or(Lsn::ZERO));
         let progress = volume.pgs.iter().map(|pg| u128::from(reached(pg).0)).sum::<u128>();

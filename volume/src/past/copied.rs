@@ -75,7 +75,7 @@ pub async fn read_pages(
 ///
 /// # Errors
 /// [`VolumeHistoryError::LogGone`] if the archive no longer has the log after `after`.
-pub async fn log_behind(
+pub async fn log_after(
     archive: String,
     of: (ClusterId, VolumeId),
     after: Lsn,

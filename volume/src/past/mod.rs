@@ -37,11 +37,11 @@ use crate::host::Host;
 use crate::{BoxFuture, VolumeError};
 
 pub use catch_up::{Live, settle_unwritten};
-pub use copied::{log_behind, pages_as_of, read_log, read_pages};
+pub use copied::{log_after, pages_as_of, read_log, read_pages};
 pub use point::{
     Located, PointError, VolumeHistoryError, locate, locate_live, now_micros, point_at, wait_for,
 };
-pub use store::standing_still;
+pub use store::point_in_time_store;
 
 /// The timeout for reading one page. A slow page does not delay other pages.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -50,7 +50,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 pub type Archives = Rc<dyn Fn(&str) -> Rc<dyn Archive>>;
 
 /// A pending request for an archived page.
-pub(super) struct Wanted {
+pub(super) struct ArchivedPageRequest {
     page: PageId,
     reply: oneshot::Sender<Result<Page, String>>,
 }
@@ -58,9 +58,9 @@ pub(super) struct Wanted {
 /// The channel to the reader of archived pages.
 enum Pages {
     /// The channel to a dedicated reader thread, once that is started.
-    Archived(Mutex<Option<mpsc::UnboundedSender<Wanted>>>),
+    Archived(Mutex<Option<mpsc::UnboundedSender<ArchivedPageRequest>>>),
     /// The channel to a reader task on the host.
-    Beside(mpsc::UnboundedSender<Wanted>),
+    Beside(mpsc::UnboundedSender<ArchivedPageRequest>),
 }
 
 /// A reader for a volume's archived pages as of one LSN.
@@ -91,7 +91,7 @@ impl Past {
         host.spawn(Box::pin(async move {
             let archive = archives(&of.archive);
             let before = |origin, geometry| Past::beside(origin, geometry, &on, &archives);
-            while archived::answer(&of, &*archive, &before, &mut wanted).await.is_err() {}
+            while archived::serve_requests(&of, &*archive, &before, &mut wanted).await.is_err() {}
         }));
         Arc::new(Past { origin, geometry, pages: Pages::Beside(task) })
     }
@@ -124,12 +124,13 @@ impl Past {
         let (reply, answer) = oneshot::channel();
         let answer = match &self.pages {
             Pages::Archived(thread) => {
-                self.ask(thread, Wanted { page, reply }).map_err(|error| fail(error.to_string()))?;
+                self.ask(thread, ArchivedPageRequest { page, reply })
+                    .map_err(|error| fail(error.to_string()))?;
                 timeout(PATIENCE, answer).await
             }
             Pages::Beside(task) => {
                 // If the task has ended, the dropped reply channel reports the error.
-                let _ = task.send(Wanted { page, reply });
+                let _ = task.send(ArchivedPageRequest { page, reply });
                 Ok(answer.await)
             }
         };
@@ -142,8 +143,8 @@ impl Past {
 
     fn ask(
         &self,
-        thread: &Mutex<Option<mpsc::UnboundedSender<Wanted>>>,
-        wanted: Wanted,
+        thread: &Mutex<Option<mpsc::UnboundedSender<ArchivedPageRequest>>>,
+        wanted: ArchivedPageRequest,
     ) -> std::io::Result<()> {
         let mut thread = thread.lock();
         let wanted = match thread.as_ref() {

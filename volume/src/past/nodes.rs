@@ -38,7 +38,7 @@ impl Nodes {
 
     /// Returns the states of the copies on all nodes that respond.
     pub(super) async fn states(&self) -> States {
-        let answers = self.ask(self.addrs.keys().map(|node| (*node, Request::Status))).await;
+        let answers = self.call_all(self.addrs.keys().map(|node| (*node, Request::Status))).await;
         let of_node = |(node, reply)| match reply {
             Reply::Status(states) => {
                 states.into_iter().map(|state| ((state.segment.pg, node), state)).collect()
@@ -53,7 +53,7 @@ impl Nodes {
     }
 
     /// Sends the requests and returns the replies that arrived, in no particular order.
-    pub(super) async fn ask(
+    pub(super) async fn call_all(
         &self,
         requests: impl IntoIterator<Item = (NodeId, Request)>,
     ) -> Vec<(NodeId, Reply)> {

@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use sextant_history::archive::{self, Archive, ArchiveError};
 use sextant_history::catalog::{Catalog, Entry, Unresolved, read_entry};
-use sextant_history::list::{About, DocumentError};
+use sextant_history::list::{DocumentError, VolumeDescription};
 use sextant_history::time::Position;
 use sextant_history::volume::VolumeHistory;
 pub use sextant_history::volume::VolumeHistoryError;
@@ -115,7 +115,7 @@ pub struct Located {
     /// The cluster and volume whose log contains the point. This may be an origin of the requested volume.
     pub of: Of,
     /// The description of the volume in `of`.
-    pub about: About,
+    pub about: VolumeDescription,
     /// The point's LSN.
     pub lsn: Lsn,
     /// A Unix time in microseconds at which the data had this state. It is the requested time, unless the archive ends earlier or

@@ -91,7 +91,7 @@ pub(super) async fn settle(nodes: &Nodes, volume: &VolumeInfo, states: &States) 
     let tell = |(node, state): (NodeId, &SegmentState)| {
         (node, Request::Advance { segment: state.segment, epochs: state.epochs, vdl, pgmrpl: Lsn::ZERO })
     };
-    nodes.ask(unaware.map(tell).collect::<Vec<_>>()).await;
+    nodes.call_all(unaware.map(tell).collect::<Vec<_>>()).await;
     Some(points(told, &anywhere).vdl)
 }
 
@@ -109,7 +109,9 @@ async fn read_chain(
             after,
             max_records: CHAIN_RECORDS,
         };
-        let (_, Reply::Chain { links, .. }) = nodes.ask([(node, request)]).await.pop()? else { return None };
+        let (_, Reply::Chain { links, .. }) = nodes.call_all([(node, request)]).await.pop()? else {
+            return None;
+        };
         after = links.last()?.lsn;
         all.extend(links);
     }

@@ -315,7 +315,7 @@ impl Recovery {
     /// Updates the per-stage sets after a change in group `index`.
     fn review(&mut self, index: usize) {
         let group = &self.groups[index];
-        let is_aligned = || group.quorums.write.met(group.who(|s| s.truncations == self.ranges));
+        let is_aligned = || group.quorums.write.met(group.members_where(|s| s.truncations == self.ranges));
         let (is_done, is_lost) = match self.stage {
             Stage::Collect => (is_aligned(), false),
             Stage::Chain => (group.read, false),
@@ -345,10 +345,10 @@ impl Recovery {
         let epoch = |list: &[TruncationRange]| list.last().map(|range| range.epoch);
         let is_news =
             |s: &SegmentState| epoch(&s.truncations) >= epoch(&self.ranges) && s.truncations != self.ranges;
-        let has_list = |group: &Group| !group.who(|s| s.truncations == self.ranges).is_empty();
+        let has_list = |group: &Group| !group.members_where(|s| s.truncations == self.ranges).is_empty();
         let is_known =
             self.ranges.is_empty() || has_list(&self.groups[index]) || self.groups.iter().any(has_list);
-        !self.groups[index].who(is_news).is_empty() || !is_known
+        !self.groups[index].members_where(is_news).is_empty() || !is_known
     }
 
     /// Returns a measure of the remaining work. It falls as the opening progresses, and rises when segments fail.
@@ -449,7 +449,7 @@ impl Recovery {
     /// Returns the members that have the group's log up to the VDL and the current truncation list. A segment that lacks a range
     /// might be counting truncated records.
     fn holders(&self, group: &Group) -> MemberSet {
-        group.who(|s| s.scl >= group.last && s.truncations == self.ranges)
+        group.members_where(|s| s.scl >= group.last && s.truncations == self.ranges)
     }
 
     /// Returns the truncation list of the newest opening that truncated anything. That list was built from a write quorum, so any
@@ -570,7 +570,7 @@ impl Recovery {
     #[must_use]
     pub fn lacking(&self) -> Option<(usize, usize, usize)> {
         self.groups.iter().enumerate().find_map(|(index, group)| {
-            let answered = group.who(|_| true);
+            let answered = group.members_where(|_| true);
             (!group.quorums.write.met(answered)).then(|| (index, answered.len(), group.quorums.write.size()))
         })
     }
@@ -585,7 +585,7 @@ impl Group {
     /// segment with a corrupt log reopens quickly, and would block the opening forever if it were the most complete one in several
     /// groups.
     fn choose_source(&self, ranges: &[TruncationRange]) -> usize {
-        let aligned = self.who(|s| s.truncations == ranges);
+        let aligned = self.members_where(|s| s.truncations == ranges);
         let unread = |member: &usize| self.members[*member].unread;
         let mut limits: Vec<u32> = aligned.iter().map(|member| unread(&member)).collect();
         limits.sort_unstable();
@@ -595,7 +595,7 @@ impl Group {
         able.iter().max_by_key(|m| self.members[*m].state.as_ref().map(|s| s.scl)).unwrap_or(0)
     }
 
-    fn who(&self, is: impl Fn(&SegmentState) -> bool) -> MemberSet {
+    fn members_where(&self, is: impl Fn(&SegmentState) -> bool) -> MemberSet {
         let answered = |(n, m): (usize, &Member)| m.state.as_ref().filter(|s| is(s)).map(|_| n);
         self.members.iter().enumerate().filter_map(answered).collect()
     }

@@ -15,7 +15,7 @@ use sextant_redo::{Geometry, Lsn, Mtr, PageId};
 use crate::directory::Instance;
 use crate::{Candidacy, LAL_BYTES, LogStore, OpenResult, Opener, Tuning, Volume, VolumeError};
 pub(crate) use directory::FakeDirectory;
-pub(crate) use node::{FakeNode, Manner};
+pub(crate) use node::{FakeNode, NodeBehavior};
 
 /// The number of pages per protection group in tests.
 pub(crate) const PAGES_PER_PG: u64 = 100;

@@ -20,7 +20,7 @@ use super::segment::Segment;
 
 /// The faults that a fake node simulates.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Manner {
+pub(crate) struct NodeBehavior {
     /// Whether the node accepts requests but never replies.
     pub(crate) mute: bool,
     /// Whether the node ignores requests to read its log.
@@ -46,7 +46,7 @@ pub(crate) struct Manner {
 #[derive(Default)]
 struct Inner {
     segments: HashMap<SegmentId, Segment>,
-    manner: Manner,
+    manner: NodeBehavior,
     connections: u64,
     frames: u64,
     appends: u64,
@@ -104,7 +104,7 @@ impl FakeNode {
         self.tasks = Some(tasks);
     }
 
-    pub(crate) fn behave(&self, change: impl FnOnce(&mut Manner)) {
+    pub(crate) fn behave(&self, change: impl FnOnce(&mut NodeBehavior)) {
         change(&mut self.inner.lock().manner);
     }
 
@@ -202,7 +202,7 @@ async fn serve(stream: TcpStream, id: NodeId, inner: Arc<Mutex<Inner>>) {
     }
 }
 
-fn answer(frame: &Frame, id: NodeId, inner: &Mutex<Inner>, manner: &Manner) -> (Reply, Duration) {
+fn answer(frame: &Frame, id: NodeId, inner: &Mutex<Inner>, manner: &NodeBehavior) -> (Reply, Duration) {
     let request = match Request::decode(frame.kind, &frame.payload) {
         Ok(request) => request,
         Err(error) => {
@@ -218,7 +218,12 @@ fn answer(frame: &Frame, id: NodeId, inner: &Mutex<Inner>, manner: &Manner) -> (
     (reply, pause)
 }
 
-fn perform(request: Request, id: NodeId, inner: &mut Inner, manner: &Manner) -> Result<Reply, SegmentError> {
+fn perform(
+    request: Request,
+    id: NodeId,
+    inner: &mut Inner,
+    manner: &NodeBehavior,
+) -> Result<Reply, SegmentError> {
     let unknown = |segment| SegmentError::UnknownSegment { segment };
     Ok(match request {
         Request::Hello { cluster, node, .. } if cluster == CLUSTER && node == id => {

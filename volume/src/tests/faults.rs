@@ -127,7 +127,7 @@ async fn breaking_connections_and_lost_batches_are_healed() {
             .expect("durable");
     }
     for node in &cluster.nodes {
-        node.behave(|m| *m = crate::testing::Manner::default());
+        node.behave(|m| *m = crate::testing::NodeBehavior::default());
     }
     eventually("all six have everything", || cluster.copies_to(0, last) == 6).await;
     assert_eq!(value(&volume, 149 % 9, 8).await, 149u64.to_le_bytes());

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use sextant_redo::excerpt::Selection;
 use sextant_redo::{Feature, Level, Lsn, PageId, page};
 
-use crate::testing::{Cluster, Manner, PAGES_PER_PG, Writer, eventually, value};
+use crate::testing::{Cluster, NodeBehavior, PAGES_PER_PG, Writer, eventually, value};
 use crate::{LogStore, Volume};
 
 /// Returns the pages that the tests write. They span two protection groups, and the first has one more than fits in a request.
@@ -70,10 +70,9 @@ async fn a_page_that_a_copy_lacks_is_left_to_a_read_of_its_own() {
     assert!(!came[6]);
     cluster.nodes[5].behave(|m| m.lacks = None);
     assert_eq!(value(&volume, 7, 8).await, 7u64.to_le_bytes(), "another copy has it");
-    cluster
-        .nodes
-        .iter()
-        .for_each(|node| node.behave(|m| *m = Manner { damage_pages: true, ..Manner::default() }));
+    cluster.nodes.iter().for_each(|node| {
+        node.behave(|m| *m = NodeBehavior { damage_pages: true, ..NodeBehavior::default() })
+    });
     assert!(!read(&volume).await.into_iter().any(|came| came), "what is damaged is not taken");
 }
 

@@ -16,11 +16,11 @@ const LETTERS: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ012
 
 /// A deterministic, seeded random number generator.
 #[derive(Debug)]
-pub(super) struct Dice(fastrand::Rng);
+pub(super) struct TpccRandom(fastrand::Rng);
 
-impl Dice {
-    pub(super) fn new(seed: u64) -> Dice {
-        Dice(fastrand::Rng::with_seed(seed))
+impl TpccRandom {
+    pub(super) fn new(seed: u64) -> TpccRandom {
+        TpccRandom(fastrand::Rng::with_seed(seed))
     }
 
     /// Returns a uniform random number in `low..=high`.
@@ -114,8 +114,8 @@ mod tests {
 
     #[test]
     fn uneven_numbers_stay_within_bounds_at_any_size() {
-        let mut dice = Dice::new(1);
-        let names: Vec<String> = (1..=30).map(|c_id| Dice::new(2).last_name_at_load(c_id)).collect();
+        let mut dice = TpccRandom::new(1);
+        let names: Vec<String> = (1..=30).map(|c_id| TpccRandom::new(2).last_name_at_load(c_id)).collect();
         for _ in 0..10_000 {
             assert!((1..=30).contains(&dice.customer(SMALL)) && (1..=100).contains(&dice.item(SMALL)));
             assert!(names.contains(&dice.last_name(SMALL)), "a name that nobody has");
@@ -130,7 +130,7 @@ mod tests {
 
     #[test]
     fn a_tenth_of_data_is_original() {
-        let mut dice = Dice::new(3);
+        let mut dice = TpccRandom::new(3);
         let original = (0..10_000).filter(|_| dice.data().contains("ORIGINAL")).count();
         assert!((850..1150).contains(&original), "{original}");
     }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use futures_util::SinkExt;
 use tokio_postgres::{Client, CopyInSink, Error};
 
-use super::dice::Dice;
+use super::dice::TpccRandom;
 use super::schema::{DROP, KEYS, TABLES};
 use super::size::{DISTRICTS, Size};
 use crate::workload::Target;
@@ -26,7 +26,7 @@ pub(super) async fn load(target: &Target, size: Size) -> Result<(), BenchError> 
         for statement in TABLES {
             client.batch_execute(statement).await?;
         }
-        let mut dice = Dice::new(1);
+        let mut dice = TpccRandom::new(1);
         items(&client, &mut dice, size).await?;
         for w_id in 1..=size.warehouses {
             warehouse(&client, &mut dice, w_id).await?;
@@ -43,15 +43,15 @@ pub(super) async fn load(target: &Target, size: Size) -> Result<(), BenchError> 
 }
 
 /// A buffered COPY into one table.
-struct Filling {
+struct CopyWriter {
     sink: Pin<Box<CopyInSink<Bytes>>>,
     rows: String,
 }
 
-impl Filling {
-    async fn of(client: &Client, table: &str) -> Result<Filling, Error> {
+impl CopyWriter {
+    async fn of(client: &Client, table: &str) -> Result<CopyWriter, Error> {
         let sink = client.copy_in(&format!("copy {table} from stdin")).await?;
-        Ok(Filling { sink: Box::pin(sink), rows: String::with_capacity(2 * CHUNK) })
+        Ok(CopyWriter { sink: Box::pin(sink), rows: String::with_capacity(2 * CHUNK) })
     }
 
     /// Appends a row of tab-separated columns.
@@ -76,18 +76,18 @@ impl Filling {
 }
 
 /// Returns random address columns: two streets, city, state and zip code.
-fn address(dice: &mut Dice) -> String {
+fn address(dice: &mut TpccRandom) -> String {
     let (streets, city) = ((dice.text(10, 20), dice.text(10, 20)), dice.text(10, 20));
     format!("{}\t{}\t{city}\t{}\t{}", streets.0, streets.1, dice.text(2, 2), dice.zip())
 }
 
 /// Returns a random rate from 0.0000 to `most` / 10,000.
-fn rate(dice: &mut Dice, most: i32) -> String {
+fn rate(dice: &mut TpccRandom, most: i32) -> String {
     format!("0.{:04}", dice.between(0, most))
 }
 
-async fn items(client: &Client, dice: &mut Dice, size: Size) -> Result<(), Error> {
-    let mut rows = Filling::of(client, "item").await?;
+async fn items(client: &Client, dice: &mut TpccRandom, size: Size) -> Result<(), Error> {
+    let mut rows = CopyWriter::of(client, "item").await?;
     for i_id in 1..=size.items {
         let (image, name, price) = (dice.between(1, 10_000), dice.text(14, 24), dice.between(100, 10_000));
         let price = format!("{}.{:02}", price / 100, price % 100);
@@ -97,15 +97,15 @@ async fn items(client: &Client, dice: &mut Dice, size: Size) -> Result<(), Error
     rows.finish().await
 }
 
-async fn warehouse(client: &Client, dice: &mut Dice, w_id: i32) -> Result<(), Error> {
-    let mut rows = Filling::of(client, "warehouse").await?;
+async fn warehouse(client: &Client, dice: &mut TpccRandom, w_id: i32) -> Result<(), Error> {
+    let mut rows = CopyWriter::of(client, "warehouse").await?;
     let (name, address, tax) = (dice.text(6, 10), address(dice), rate(dice, 2000));
     rows.add(format_args!("{w_id}\t{name}\t{address}\t{tax}\t300000.00"));
     rows.finish().await
 }
 
-async fn stock(client: &Client, dice: &mut Dice, w_id: i32, size: Size) -> Result<(), Error> {
-    let mut rows = Filling::of(client, "stock").await?;
+async fn stock(client: &Client, dice: &mut TpccRandom, w_id: i32, size: Size) -> Result<(), Error> {
+    let mut rows = CopyWriter::of(client, "stock").await?;
     for i_id in 1..=size.items {
         let quantity = dice.between(10, 100);
         let districts: Vec<String> = (0..DISTRICTS).map(|_| dice.text(24, 24)).collect();
@@ -117,8 +117,8 @@ async fn stock(client: &Client, dice: &mut Dice, w_id: i32, size: Size) -> Resul
 }
 
 /// Loads a warehouse's customers, with one history row for each.
-async fn customers(client: &Client, dice: &mut Dice, w_id: i32, size: Size) -> Result<(), Error> {
-    let mut rows = Filling::of(client, "customer").await?;
+async fn customers(client: &Client, dice: &mut TpccRandom, w_id: i32, size: Size) -> Result<(), Error> {
+    let mut rows = CopyWriter::of(client, "customer").await?;
     for (d_id, c_id) in each(size) {
         let (first, last) = (dice.text(8, 16), dice.last_name_at_load(c_id));
         let (address, phone) = (address(dice), dice.phone());
@@ -131,7 +131,7 @@ async fn customers(client: &Client, dice: &mut Dice, w_id: i32, size: Size) -> R
         rows.send_full().await?;
     }
     rows.finish().await?;
-    let mut rows = Filling::of(client, "history").await?;
+    let mut rows = CopyWriter::of(client, "history").await?;
     for (d_id, c_id) in each(size) {
         let data = dice.text(12, 24);
         rows.add(format_args!("{c_id}\t{d_id}\t{w_id}\t{d_id}\t{w_id}\t{THEN}\t10.00\t{data}"));
@@ -146,23 +146,23 @@ fn each(size: Size) -> impl Iterator<Item = (i32, i32)> {
 }
 
 /// Loads a warehouse's districts and one order per customer. The newest orders are undelivered.
-async fn orders(client: &Client, dice: &mut Dice, w_id: i32, size: Size) -> Result<(), Error> {
+async fn orders(client: &Client, dice: &mut TpccRandom, w_id: i32, size: Size) -> Result<(), Error> {
     let first_new = size.customers - size.undelivered() + 1;
-    let mut districts = Filling::of(client, "district").await?;
+    let mut districts = CopyWriter::of(client, "district").await?;
     for d_id in 1..=DISTRICTS {
         let (name, address, tax) = (dice.text(6, 10), address(dice), rate(dice, 2000));
         let next = size.customers + 1;
         districts.add(format_args!("{w_id}\t{d_id}\t{name}\t{address}\t{tax}\t30000.00\t{next}"));
     }
     districts.finish().await?;
-    let mut new = Filling::of(client, "new_order").await?;
+    let mut new = CopyWriter::of(client, "new_order").await?;
     for (d_id, o_id) in each(size).filter(|(_, o_id)| *o_id >= first_new) {
         new.add(format_args!("{w_id}\t{d_id}\t{o_id}"));
     }
     new.finish().await?;
 
     let mut lines_of = Vec::new();
-    let mut rows = Filling::of(client, "orders").await?;
+    let mut rows = CopyWriter::of(client, "orders").await?;
     for d_id in 1..=DISTRICTS {
         for (o_id, c_id) in (1..).zip(dice.permutation(size.customers)) {
             let lines = dice.between(5, 15);
@@ -173,7 +173,7 @@ async fn orders(client: &Client, dice: &mut Dice, w_id: i32, size: Size) -> Resu
         }
     }
     rows.finish().await?;
-    let mut rows = Filling::of(client, "order_line").await?;
+    let mut rows = CopyWriter::of(client, "order_line").await?;
     for (d_id, o_id, number) in
         lines_of.into_iter().flat_map(|(d, o, lines)| (1..=lines).map(move |n| (d, o, n)))
     {

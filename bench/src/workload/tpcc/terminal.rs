@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Error};
 
-use super::dice::Dice;
+use super::dice::TpccRandom;
 use super::size::{DISTRICTS, Size};
 use super::transactions::{Job, NAMES, Prepared};
 use crate::workload::{Measured, Part, Target, buckets};
@@ -19,7 +19,7 @@ const TRIES: u32 = 100;
 pub(super) struct Terminal {
     client: Client,
     prepared: Prepared,
-    dice: Dice,
+    dice: TpccRandom,
     size: Size,
     w_id: i32,
     d_id: i32,
@@ -36,7 +36,7 @@ impl Terminal {
         let (client, prepared) = connected.await.map_err(sql::failed("cannot prepare TPC-C's statements"))?;
         let turn = number as i32;
         let (w_id, d_id) = (turn % size.warehouses + 1, turn / size.warehouses % DISTRICTS + 1);
-        Ok(Terminal { client, prepared, dice: Dice::new(1000 + u64::from(number)), size, w_id, d_id })
+        Ok(Terminal { client, prepared, dice: TpccRandom::new(1000 + u64::from(number)), size, w_id, d_id })
     }
 
     /// Runs transactions until `until` has elapsed since `started`.

@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 use sextant_meta::MetaClient;
 use tokio::time::sleep;
 
-use super::{Child, Event, Role, Supervisor, say, scrape};
+use super::{Child, Event, Role, Supervisor, print_line, scrape};
 use crate::dev::layout::REPLICAS_MAX;
-use crate::instance::autoscale::LOOK;
+use crate::instance::autoscale::POLL_INTERVAL;
 use crate::instance::autoscale::look::Watcher;
-use crate::instance::autoscale::plan::{Action, Plan, Seen, Task};
-use crate::instance::autoscale::wish::Wish;
+use crate::instance::autoscale::plan::{Action, EngineSnapshot, Plan, Task};
+use crate::instance::autoscale::wish::AutoscalePolicy;
 
 /// The volume of a development cluster.
 const VOLUME: &str = "main";
@@ -22,12 +22,12 @@ const VOLUME: &str = "main";
 const DRAIN_PATIENCE: Duration = Duration::from_secs(30);
 
 /// The result of polling the policy file and the engines.
-pub(super) enum Looked {
+pub(super) enum PollResult {
     /// Autoscaling is off.
     Off,
     /// The file cannot be used, for this reason.
     Unreadable(String),
-    On(Wish, Result<Seen, String>),
+    On(AutoscalePolicy, Result<EngineSnapshot, String>),
 }
 
 /// The supervisor's autoscaling state.
@@ -49,36 +49,36 @@ impl Supervisor<'_> {
         let watcher = Watcher::new(&MetaClient::new(meta.map(|child| child.spec.address).collect()), VOLUME);
         tokio::spawn(async move {
             loop {
-                let looked = match Wish::read(&dir) {
-                    Ok(None) => Looked::Off,
+                let looked = match AutoscalePolicy::read(&dir) {
+                    Ok(None) => PollResult::Off,
                     Ok(Some(wish)) => {
-                        Looked::On(wish, watcher.look().await.map_err(|error| error.to_string()))
+                        PollResult::On(wish, watcher.poll().await.map_err(|error| error.to_string()))
                     }
-                    Err(error) => Looked::Unreadable(error.to_string()),
+                    Err(error) => PollResult::Unreadable(error.to_string()),
                 };
                 if events.send(Event::Looked(looked)).await.is_err() {
                     // The supervisor is stopping.
                     return;
                 }
-                sleep(LOOK).await;
+                sleep(POLL_INTERVAL).await;
             }
         });
     }
 
     /// Starts and stops replicas as needed. Returns whether anything changed.
-    pub(super) fn scale(&mut self, looked: Looked) -> bool {
+    pub(super) fn scale(&mut self, looked: PollResult) -> bool {
         let (wish, seen) = match looked {
-            Looked::On(wish, seen) => (wish, seen),
-            Looked::Off => {
+            PollResult::On(wish, seen) => (wish, seen),
+            PollResult::Off => {
                 if self.scaling.plan.take().is_some() {
-                    say("replicas stay as they are from now on");
+                    print_line("replicas stay as they are from now on");
                 }
                 return false;
             }
             // Retain the last policy, but start and stop nothing.
-            Looked::Unreadable(why) => {
+            PollResult::Unreadable(why) => {
                 if self.scaling.said != why {
-                    say(&format!("replicas stay as they are: {why}"));
+                    print_line(&format!("replicas stay as they are: {why}"));
                     self.scaling.said = why;
                 }
                 return false;
@@ -87,18 +87,18 @@ impl Supervisor<'_> {
         self.scaling.said.clear();
         let mut has_changed = false;
         if self.scaling.plan.is_none() {
-            say(&format!("replicas come and go by load: {wish}"));
+            print_line(&format!("replicas come and go by load: {wish}"));
             let names = (2..=REPLICAS_MAX + 1).map(|id| format!("{}-{id}", Role::Engine.verb()));
             let mut plan = Plan::new(wish.clone(), names);
             let running = self.children.iter().filter(|child| child.spec.is_replica() && !child.is_stopped);
-            plan.expect(&running.map(|child| child.spec.name.clone()).collect::<Vec<_>>());
+            plan.mark_starting(&running.map(|child| child.spec.name.clone()).collect::<Vec<_>>());
             self.scaling.plan = Some((plan, Instant::now()));
             has_changed = self.start_router();
         }
         let Some((plan, began)) = &mut self.scaling.plan else { return has_changed };
-        plan.wish(wish);
-        for step in plan.look(began.elapsed(), seen.as_ref().map_err(Clone::clone)) {
-            say(&step.why);
+        plan.set_policy(wish);
+        for step in plan.on_poll(began.elapsed(), seen.as_ref().map_err(Clone::clone)) {
+            print_line(&step.why);
             has_changed |= !step.tasks.is_empty();
             step.tasks.into_iter().for_each(|task| self.does(task));
         }
@@ -111,7 +111,7 @@ impl Supervisor<'_> {
         self.children.push(Child::new(spec));
         self.start_or_later(self.children.len() - 1);
         if let Some([writer, reader]) = self.layout.router() {
-            say(&format!(
+            print_line(&format!(
                 "router {} for clients that write, {} for those that read",
                 writer.port(),
                 reader.port()
@@ -158,13 +158,13 @@ impl Supervisor<'_> {
         }
         let running = self.children.iter().filter(|child| child.spec.is_replica() && !child.is_stopped);
         if let Err(error) = scrape::write_replicas(self.dir, running.map(|child| &child.spec)) {
-            say(&error.to_string());
+            print_line(&error.to_string());
         }
     }
 
     /// Handles the exit of a deliberately stopped process.
     pub(super) fn has_left(&mut self, index: usize) {
-        say(&format!("{} has stopped", self.children[index].spec.name));
+        print_line(&format!("{} has stopped", self.children[index].spec.name));
         if let Some(task) = self.scaling.leaving.remove(&index) {
             self.has_done(&task, Ok(()));
         }
@@ -173,15 +173,15 @@ impl Supervisor<'_> {
     pub(super) fn kill(&mut self, index: usize, pid: u32) {
         let child = &self.children[index];
         if child.is_stopped && child.pid == Some(pid) {
-            say(&format!("{} did not stop in time; killing it", child.spec.name));
+            print_line(&format!("{} did not stop in time; killing it", child.spec.name));
             child.signal(libc::SIGKILL);
         }
     }
 
     fn has_done(&mut self, task: &Task, outcome: Result<(), String>) {
         let Some((plan, _)) = &mut self.scaling.plan else { return };
-        if let Some(step) = plan.ended(task, outcome) {
-            say(&step.why);
+        if let Some(step) = plan.on_task_finished(task, outcome) {
+            print_line(&step.why);
         }
     }
 }

@@ -7,7 +7,7 @@ use sextant_meta::{MetaClient, MetaError, Standby, WriterInfo};
 use sextant_node::http_get;
 use tokio::task::JoinSet;
 
-use super::plan::{Engine, Seen};
+use super::plan::{Engine, EngineSnapshot};
 
 /// Timeout for each request to the metadata group or an engine.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -24,7 +24,7 @@ impl Watcher {
     }
 
     /// Returns the current engines and their load.
-    pub(crate) async fn look(&self) -> Result<Seen, MetaError> {
+    pub(crate) async fn poll(&self) -> Result<EngineSnapshot, MetaError> {
         let (writer, standbys) = match self.meta.engines(&self.volume, None).await {
             Err(MetaError::NotKnownYet { .. }) => self.ask_for_all().await?,
             engines => engines.map(|engines| (engines.writer, engines.standbys))?,
@@ -43,7 +43,7 @@ impl Watcher {
         let mut others = asking.join_all().await;
         others.sort_unstable_by(|a, b| a.instance.cmp(&b.instance));
         let place = others.iter().position(|engine| Some(&engine.instance) == writer_is.as_ref());
-        Ok(Seen { writer: place.map(|place| others.remove(place)), others })
+        Ok(EngineSnapshot { writer: place.map(|place| others.remove(place)), others })
     }
 
     /// Lists the engines from the full cluster view, for older metadata groups that lack the `engines` request.

@@ -18,12 +18,12 @@ use clap::Args;
 use serde::Serialize;
 
 use super::InstanceError;
-use crate::branch::moment::span;
+use crate::branch::moment::parse_duration_seconds;
 use crate::dev::layout::REPLICAS_MAX;
 use crate::dev::{self, cluster_file::ClusterFile};
 use crate::target::{Change, TargetError};
 use command::Command;
-use wish::{Wish, WishError};
+use wish::{AutoscalePolicy, PolicyFileError};
 
 mod command;
 mod demand;
@@ -33,7 +33,7 @@ mod run;
 pub(crate) mod wish;
 
 /// Interval between polls of the engines.
-pub(crate) const LOOK: Duration = Duration::from_secs(1);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Scale a volume's read replicas with their load: up quickly, down after a delay. A replica finishes its running work before it
 /// stops, and a router moves its clients elsewhere.
@@ -91,7 +91,7 @@ struct Elsewhere {
 }
 
 fn time(text: &str) -> Result<u32, String> {
-    span(text).ok_or_else(|| format!("\"{text}\" is no time: write 10s, 5m or 1h"))
+    parse_duration_seconds(text).ok_or_else(|| format!("\"{text}\" is no time: write 10s, 5m or 1h"))
 }
 
 /// An invalid autoscaling request, or a failure to access the policy file.
@@ -114,11 +114,11 @@ pub(crate) enum AutoscaleError {
     #[error("--instances: {why}")]
     Names { why: String },
     #[error(transparent)]
-    Wish(#[from] WishError),
+    Wish(#[from] PolicyFileError),
 }
 
 impl AutoscaleError {
-    pub(super) fn is_wrong_use(&self) -> bool {
+    pub(super) fn is_usage_error(&self) -> bool {
         !matches!(self, AutoscaleError::Wish(_))
     }
 }
@@ -127,7 +127,7 @@ impl AutoscaleError {
 #[derive(Debug, Serialize)]
 struct Kept {
     /// The policy; null if autoscaling is off.
-    autoscale: Option<Wish>,
+    autoscale: Option<AutoscalePolicy>,
     state: State,
     /// Whether the supervisor is running.
     running: bool,
@@ -162,12 +162,12 @@ impl Display for Kept {
 
 impl Autoscale {
     /// Merges the options into the previous policy, `before`.
-    fn wish(&self, before: Option<Wish>) -> Result<Wish, AutoscaleError> {
+    fn wish(&self, before: Option<AutoscalePolicy>) -> Result<AutoscalePolicy, AutoscaleError> {
         if before.is_none() && self.max.is_none() {
             return Err(AutoscaleError::NoMaximum);
         }
         let before = before.unwrap_or_default();
-        let wish = Wish {
+        let wish = AutoscalePolicy {
             min: self.min.unwrap_or(before.min),
             max: self.max.unwrap_or(before.max),
             load_percent: self.load.unwrap_or(before.load_percent),
@@ -176,7 +176,9 @@ impl Autoscale {
             start_within_s: self.start_within.unwrap_or(before.start_within_s),
         };
         match wish {
-            Wish { min, max, .. } if min > max => Err(AutoscaleError::MinimumAboveMaximum { min, max }),
+            AutoscalePolicy { min, max, .. } if min > max => {
+                Err(AutoscaleError::MinimumAboveMaximum { min, max })
+            }
             wish => Ok(wish),
         }
     }
@@ -196,7 +198,7 @@ pub(super) async fn run(asked: Autoscale) -> Result<(), InstanceError> {
     }
     let file = ClusterFile::read(dir).map_err(TargetError::from)?;
     let file = file.ok_or_else(|| TargetError::NoCluster { dir: dir.to_owned() })?;
-    let before = Wish::read(dir);
+    let before = AutoscalePolicy::read(dir);
     let (autoscale, mut state) = if asked.changes_nothing() {
         (before.map_err(AutoscaleError::from)?, State::Kept)
     } else if asked.off {
@@ -208,7 +210,7 @@ pub(super) async fn run(asked: Autoscale) -> Result<(), InstanceError> {
     match (&autoscale, state) {
         (_, State::Changed) if asked.change.dry_run => state = State::Planned,
         (Some(wish), State::Changed) => wish.write(dir).map_err(AutoscaleError::from)?,
-        (None, State::Changed) => _ = Wish::remove(dir).map_err(AutoscaleError::from)?,
+        (None, State::Changed) => _ = AutoscalePolicy::remove(dir).map_err(AutoscaleError::from)?,
         _ => {}
     }
     let running = file.supervisor_pid.is_some() && dev::is_running(dir);
@@ -236,10 +238,10 @@ async fn elsewhere(asked: &Autoscale) -> Result<(), InstanceError> {
         wish,
         names,
         commands,
-        cluster: asked.change.ask.target.named(),
+        cluster: asked.change.ask.target.meta_argument(),
     };
     match asked.change.dry_run {
-        true => scaler.rehearse(asked.change.ask.output).await,
+        true => scaler.dry_run(asked.change.ask.output).await,
         false => scaler.run(asked.change.ask.output).await,
     }
 }
@@ -280,9 +282,18 @@ mod tests {
     fn what_is_not_said_stays_as_it_was() {
         let wish = |line, before| asked(line).expect("valid").wish(before).map_err(|error| error.to_string());
         let first = wish("--min 1 --max 4 --load 70 --down-after 10m", None).expect("complete");
-        assert_eq!(first, Wish { min: 1, max: 4, load_percent: 70, down_after_s: 600, ..Wish::default() });
+        assert_eq!(
+            first,
+            AutoscalePolicy {
+                min: 1,
+                max: 4,
+                load_percent: 70,
+                down_after_s: 600,
+                ..AutoscalePolicy::default()
+            }
+        );
         let next = wish("--max 2 --up-after 10s", Some(first.clone())).expect("complete");
-        assert_eq!(next, Wish { max: 2, up_after_s: 10, ..first.clone() });
+        assert_eq!(next, AutoscalePolicy { max: 2, up_after_s: 10, ..first.clone() });
         assert!(wish("--min 1", None).expect_err("no maximum").contains("--max"));
         assert!(wish("--min 5", Some(first)).expect_err("too many").contains("above the maximum"));
         assert!(

@@ -18,7 +18,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::demand::Demand;
-use super::wish::Wish;
+use super::wish::AutoscalePolicy;
 use crate::status::problems::Since;
 
 /// Initial and maximum retry delay for an instance that failed to start. The delay doubles each time.
@@ -39,7 +39,7 @@ pub(crate) struct Engine {
 
 /// The state of a volume's engines in one poll.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct Seen {
+pub(crate) struct EngineSnapshot {
     pub(crate) writer: Option<Engine>,
     /// Replicas and standbys.
     pub(crate) others: Vec<Engine>,
@@ -89,7 +89,7 @@ enum State {
 
 /// An instance that may be started and stopped.
 #[derive(Debug)]
-struct Own {
+struct ManagedInstance {
     name: String,
     state: State,
     /// Whether a start or stop command is in progress.
@@ -98,7 +98,7 @@ struct Own {
     failures: u32,
 }
 
-impl Own {
+impl ManagedInstance {
     /// Returns the retry delay for the current number of failures.
     fn pause(&self) -> Duration {
         match self.failures.checked_sub(1) {
@@ -120,8 +120,8 @@ impl Own {
 /// The autoscaler's state machine.
 #[derive(Debug)]
 pub(crate) struct Plan {
-    wish: Wish,
-    own: Vec<Own>,
+    set_policy: AutoscalePolicy,
+    own: Vec<ManagedInstance>,
     /// Elapsed time, counting only intervals between successful polls.
     clock: Duration,
     /// Time of the last poll, if it succeeded.
@@ -136,11 +136,12 @@ pub(crate) struct Plan {
 
 impl Plan {
     /// Creates a planner for the instances `names`, in order of preference. All are assumed to be stopped.
-    pub(crate) fn new(wish: Wish, names: impl IntoIterator<Item = String>) -> Plan {
+    pub(crate) fn new(wish: AutoscalePolicy, names: impl IntoIterator<Item = String>) -> Plan {
         let away = State::Away { from: Duration::ZERO };
-        let own = names.into_iter().map(|name| Own { name, state: away, is_busy: false, failures: 0 });
+        let own =
+            names.into_iter().map(|name| ManagedInstance { name, state: away, is_busy: false, failures: 0 });
         Plan {
-            wish,
+            set_policy: wish,
             own: own.collect(),
             clock: Duration::ZERO,
             looked: Some(Duration::ZERO),
@@ -151,21 +152,21 @@ impl Plan {
     }
 
     /// Marks the instances `names` as just started.
-    pub(crate) fn expect(&mut self, names: &[String]) {
+    pub(crate) fn mark_starting(&mut self, names: &[String]) {
         for own in self.own.iter_mut().filter(|own| names.contains(&own.name)) {
             own.state = State::Coming { since: self.clock };
         }
     }
 
     /// Replaces the autoscaling policy.
-    pub(crate) fn wish(&mut self, wish: Wish) {
-        if wish != self.wish {
-            (self.wish, self.above, self.below, self.told) = (wish, None, None, "");
+    pub(crate) fn set_policy(&mut self, wish: AutoscalePolicy) {
+        if wish != self.set_policy {
+            (self.set_policy, self.above, self.below, self.told) = (wish, None, None, "");
         }
     }
 
     /// Processes the result of a poll at `now` and returns the steps to take.
-    pub(crate) fn look(&mut self, now: Duration, seen: Result<&Seen, String>) -> Vec<Step> {
+    pub(crate) fn on_poll(&mut self, now: Duration, seen: Result<&EngineSnapshot, String>) -> Vec<Step> {
         // A replica cannot start without a writer.
         let seen = seen.and_then(|seen| match &seen.writer {
             Some(_) => Ok(seen),
@@ -193,7 +194,7 @@ impl Plan {
     }
 
     /// Records the result of a start or stop command.
-    pub(crate) fn ended(&mut self, task: &Task, outcome: Result<(), String>) -> Option<Step> {
+    pub(crate) fn on_task_finished(&mut self, task: &Task, outcome: Result<(), String>) -> Option<Step> {
         let clock = self.clock;
         let own = self.own.get_mut(task.number.checked_sub(1)?)?;
         own.is_busy = false;
@@ -218,8 +219,8 @@ impl Plan {
     }
 
     /// Updates the state of one instance from a poll.
-    fn note(&mut self, place: usize, seen: &Seen) -> Option<Step> {
-        let (clock, patience) = (self.clock, self.wish.patience());
+    fn note(&mut self, place: usize, seen: &EngineSnapshot) -> Option<Step> {
+        let (clock, patience) = (self.clock, self.set_policy.start_timeout());
         let own = self.own.get_mut(place).filter(|own| !own.is_busy)?;
         let there = seen.others.iter().find(|other| other.instance == own.name);
         let serves = there.is_some_and(|engine| engine.serves);
@@ -257,10 +258,10 @@ impl Plan {
         None
     }
 
-    fn decide(&mut self, seen: &Seen) -> Option<Step> {
+    fn decide(&mut self, seen: &EngineSnapshot) -> Option<Step> {
         let is_own = |engine: &Engine| self.own.iter().find(|own| own.name == engine.instance);
         let serving = seen.others.iter().filter(|engine| engine.serves);
-        let serving = serving.filter(|engine| is_own(engine).is_none_or(Own::counts));
+        let serving = serving.filter(|engine| is_own(engine).is_none_or(ManagedInstance::counts));
         let serving: Vec<&Engine> = serving.collect();
         let strangers = serving.iter().filter(|engine| is_own(engine).is_none()).count();
         let count = strangers + self.own.iter().filter(|own| own.counts()).count();
@@ -270,8 +271,8 @@ impl Plan {
             mean: (!loads.is_empty()).then(|| loads.iter().sum::<f64>() / loads.len() as f64),
             writer: seen.writer.as_ref().and_then(|writer| writer.load),
         };
-        let (min, max) = (usize::from(self.wish.min), usize::from(self.wish.max));
-        let target = f64::from(self.wish.load_percent);
+        let (min, max) = (usize::from(self.set_policy.min), usize::from(self.set_policy.max));
+        let target = f64::from(self.set_policy.load_percent);
         let needed = demand.needed(target);
         if count > max {
             return self.shrink(
@@ -286,7 +287,7 @@ impl Plan {
             let (since, least) = self.above.unwrap_or((self.clock, wanted));
             let least = least.min(wanted).max(count + 1);
             self.above = Some((since, least));
-            if self.clock.saturating_sub(since) < seconds(self.wish.up_after_s) {
+            if self.clock.saturating_sub(since) < seconds(self.set_policy.up_after_s) {
                 return None;
             }
             let why = match needed > count {
@@ -305,18 +306,20 @@ impl Plan {
             return None;
         }
         let since = *self.below.get_or_insert(self.clock);
-        if self.clock.saturating_sub(since) < seconds(self.wish.down_after_s) {
+        if self.clock.saturating_sub(since) < seconds(self.set_policy.down_after_s) {
             return None;
         }
         self.below = None;
-        let quiet = Since(Some(self.wish.down_after_s.into()).filter(|s| *s > 0));
+        let quiet = Since(Some(self.set_policy.down_after_s.into()).filter(|s| *s > 0));
         self.shrink(seen, 1, &format!("{demand}, and one fewer is enough{quiet}"))
     }
 
     /// Starts `more` instances in addition to the current `count`.
     fn grow(&mut self, count: usize, more: usize, why: &str) -> Option<Step> {
         let clock = self.clock;
-        let is_free = |own: &Own| matches!(own.state, State::Away { from } if from <= clock) && !own.is_busy;
+        let is_free = |own: &ManagedInstance| {
+            matches!(own.state, State::Away { from } if from <= clock) && !own.is_busy
+        };
         let mut free: Vec<usize> = (0..self.own.len()).filter(|place| is_free(&self.own[*place])).collect();
         // Prefer instances with fewer failures.
         free.sort_by_key(|place| self.own[*place].failures);
@@ -340,8 +343,8 @@ impl Plan {
     }
 
     /// Stops `fewer` managed instances: first those not serving yet, then those with the fewest sessions.
-    fn shrink(&mut self, seen: &Seen, fewer: usize, why: &str) -> Option<Step> {
-        let sessions = |own: &Own| {
+    fn shrink(&mut self, seen: &EngineSnapshot, fewer: usize, why: &str) -> Option<Step> {
+        let sessions = |own: &ManagedInstance| {
             let engine = seen.others.iter().find(|engine| engine.instance == own.name);
             engine.map_or(0, |engine| engine.sessions.unwrap_or(u64::MAX))
         };

@@ -10,11 +10,11 @@ use sextant_node::shutdown;
 use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 
-use super::LOOK;
+use super::POLL_INTERVAL;
 use super::command::Command;
 use super::look::Watcher;
 use super::plan::{Action, Plan, Step, Task};
-use super::wish::Wish;
+use super::wish::AutoscalePolicy;
 use crate::instance::InstanceError;
 use crate::target::Output;
 
@@ -22,7 +22,7 @@ use crate::target::Output;
 pub(super) struct Scaler {
     pub(super) meta: MetaClient,
     pub(super) volume: String,
-    pub(super) wish: Wish,
+    pub(super) wish: AutoscalePolicy,
     /// Instances that may be started and stopped.
     pub(super) names: Vec<String>,
     /// The start command and the stop command.
@@ -51,10 +51,10 @@ impl Display for Rehearsed {
 
 impl Scaler {
     /// Prints the steps that the current load would cause if it persisted.
-    pub(super) async fn rehearse(self, output: Output) -> Result<(), InstanceError> {
-        let seen = Watcher::new(&self.meta, &self.volume).look().await?;
-        let at_once = Wish { up_after_s: 0, down_after_s: 0, ..self.wish };
-        let steps = Plan::new(at_once, self.names).look(Duration::ZERO, Ok(&seen));
+    pub(super) async fn dry_run(self, output: Output) -> Result<(), InstanceError> {
+        let seen = Watcher::new(&self.meta, &self.volume).poll().await?;
+        let at_once = AutoscalePolicy { up_after_s: 0, down_after_s: 0, ..self.wish };
+        let steps = Plan::new(at_once, self.names).on_poll(Duration::ZERO, Ok(&seen));
         Ok(output.print(&Rehearsed { steps })?)
     }
 
@@ -63,7 +63,7 @@ impl Scaler {
         let watcher = Watcher::new(&self.meta, &self.volume);
         let mut plan = Plan::new(self.wish.clone(), self.names.clone());
         let (told, mut ended) = mpsc::channel(self.names.len().max(1));
-        let (began, mut look) = (Instant::now(), interval(LOOK));
+        let (began, mut look) = (Instant::now(), interval(POLL_INTERVAL));
         look.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut stop = std::pin::pin!(shutdown::signal());
         print(
@@ -74,14 +74,14 @@ impl Scaler {
             tokio::select! {
                 () = &mut stop => return Ok(()),
                 Some((task, outcome)) = ended.recv() => {
-                    if let Some(step) = plan.ended(&task, outcome) {
+                    if let Some(step) = plan.on_task_finished(&task, outcome) {
                         print(output, &step)?;
                     }
                 }
                 _ = look.tick() => {
-                    let seen = watcher.look().await;
+                    let seen = watcher.poll().await;
                     let seen = seen.as_ref().map_err(ToString::to_string);
-                    for step in plan.look(began.elapsed(), seen) {
+                    for step in plan.on_poll(began.elapsed(), seen) {
                         print(output, &step)?;
                         step.tasks.into_iter().for_each(|task| self.does(task, told.clone()));
                     }
@@ -95,7 +95,7 @@ impl Scaler {
         let [start, stop] = self.commands.clone();
         let command = if task.action == Action::Start { start } else { stop };
         let cluster = [("SEXTANT_VOLUME", self.volume.clone()), ("SEXTANT_META", self.cluster.clone())];
-        let patience = self.wish.patience();
+        let patience = self.wish.start_timeout();
         tokio::spawn(async move {
             let outcome = command.run(&task, &cluster, patience).await;
             // The channel is closed only when the program is exiting.

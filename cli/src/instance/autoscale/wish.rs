@@ -14,7 +14,7 @@ const FILE: &str = "autoscale.json";
 /// Limits, target load and delays for autoscaling a volume's replicas.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Wish {
+pub(crate) struct AutoscalePolicy {
     /// Minimum number of replicas.
     pub(crate) min: u16,
     /// Maximum number of replicas.
@@ -29,63 +29,70 @@ pub(crate) struct Wish {
     pub(crate) start_within_s: u32,
 }
 
-impl Default for Wish {
-    fn default() -> Wish {
-        Wish { min: 0, max: 0, load_percent: 60, up_after_s: 3, down_after_s: 300, start_within_s: 120 }
+impl Default for AutoscalePolicy {
+    fn default() -> AutoscalePolicy {
+        AutoscalePolicy {
+            min: 0,
+            max: 0,
+            load_percent: 60,
+            up_after_s: 3,
+            down_after_s: 300,
+            start_within_s: 120,
+        }
     }
 }
 
 /// A failure to read, write or remove the policy file.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {what} {path}: {source}", path = .path.display())]
-pub(crate) struct WishError {
+pub(crate) struct PolicyFileError {
     what: &'static str,
     path: PathBuf,
     source: io::Error,
 }
 
-impl Wish {
+impl AutoscalePolicy {
     /// Returns [`Wish::start_within_s`] as a duration.
-    pub(crate) fn patience(&self) -> Duration {
+    pub(crate) fn start_timeout(&self) -> Duration {
         Duration::from_secs(self.start_within_s.into())
     }
 
     /// Reads the policy from a development cluster's folder.
-    pub(crate) fn read(dir: &Path) -> Result<Option<Wish>, WishError> {
+    pub(crate) fn read(dir: &Path) -> Result<Option<AutoscalePolicy>, PolicyFileError> {
         let path = dir.join(FILE);
         match std::fs::read(&path) {
             Ok(bytes) => match serde_json::from_slice(&bytes) {
                 Ok(wish) => Ok(Some(wish)),
-                Err(error) => Err(WishError { what: "understand", path, source: error.into() }),
+                Err(error) => Err(PolicyFileError { what: "understand", path, source: error.into() }),
             },
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(source) => Err(WishError { what: "read", path, source }),
+            Err(source) => Err(PolicyFileError { what: "read", path, source }),
         }
     }
 
     /// Writes the policy atomically to a development cluster's folder.
-    pub(crate) fn write(&self, dir: &Path) -> Result<(), WishError> {
+    pub(crate) fn write(&self, dir: &Path) -> Result<(), PolicyFileError> {
         let path = dir.join(FILE);
         let bytes = serde_json::to_vec_pretty(self).map_err(io::Error::from);
         let written = bytes.and_then(|bytes| sextant_node::identity::write_atomically(&path, &bytes));
-        written.map_err(|source| WishError { what: "write", path, source })
+        written.map_err(|source| PolicyFileError { what: "write", path, source })
     }
 
     /// Removes the policy file. Returns whether it existed.
-    pub(crate) fn remove(dir: &Path) -> Result<bool, WishError> {
+    pub(crate) fn remove(dir: &Path) -> Result<bool, PolicyFileError> {
         let path = dir.join(FILE);
         match std::fs::remove_file(&path) {
             Ok(()) => Ok(true),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
-            Err(source) => Err(WishError { what: "remove", path, source }),
+            Err(source) => Err(PolicyFileError { what: "remove", path, source }),
         }
     }
 }
 
 /// `1 to 4 replicas, each at 60 % of its processors at the most; more after 3 s, fewer after 5 min`.
-impl Display for Wish {
+impl Display for AutoscalePolicy {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let Wish { min, max, load_percent, up_after_s, down_after_s, .. } = self;
+        let AutoscalePolicy { min, max, load_percent, up_after_s, down_after_s, .. } = self;
         let time = |s: &u32| Since(Some(u64::from(*s))).to_string().replace(" for ", "");
         let (up, down) = (time(up_after_s), time(down_after_s));
         write!(
@@ -102,17 +109,20 @@ mod tests {
     #[test]
     fn a_wish_is_kept_until_it_is_removed() {
         let dir = tempfile::tempdir().expect("tempdir");
-        assert_eq!(Wish::read(dir.path()).expect("nothing there"), None);
-        let wish = Wish { min: 1, max: 4, ..Wish::default() };
+        assert_eq!(AutoscalePolicy::read(dir.path()).expect("nothing there"), None);
+        let wish = AutoscalePolicy { min: 1, max: 4, ..AutoscalePolicy::default() };
         wish.write(dir.path()).expect("written");
-        assert_eq!(Wish::read(dir.path()).expect("there"), Some(wish.clone()));
+        assert_eq!(AutoscalePolicy::read(dir.path()).expect("there"), Some(wish.clone()));
         assert_eq!(
             wish.to_string(),
             "1 to 4 replicas, each at 60 % of its processors at the most; more after 3 s, fewer after 5 min"
         );
         std::fs::write(dir.path().join(FILE), "{").expect("written");
-        let error = Wish::read(dir.path()).expect_err("torn").to_string();
+        let error = AutoscalePolicy::read(dir.path()).expect_err("torn").to_string();
         assert!(error.contains(FILE), "{error}");
-        assert!(Wish::remove(dir.path()).expect("removed") && !Wish::remove(dir.path()).expect("nothing"));
+        assert!(
+            AutoscalePolicy::remove(dir.path()).expect("removed")
+                && !AutoscalePolicy::remove(dir.path()).expect("nothing")
+        );
     }
 }

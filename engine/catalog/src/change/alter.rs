@@ -11,15 +11,15 @@ use super::rows::Row;
 use super::{Catalog, name_taken, relations, rows};
 use crate::broken::Definition;
 use crate::model::{Change, Relation, TableInfo};
-use crate::objects::exclusion::must_exclude_all;
+use crate::objects::exclusion::validate_exclusion;
 use crate::objects::index::IndexInfo;
 use crate::system_tables::SystemTable;
 
 /// The identity of a catalog row: the system table's OID and the encoded key. It sorts deterministically.
-type Place = (u32, Vec<u8>);
+type CatalogRowKey = (u32, Vec<u8>);
 
 /// Returns the identity of a row and its key values in the system table's first index, which is unique.
-fn place(row: &Row) -> (Place, Vec<Datum>) {
+fn catalog_row_key(row: &Row) -> (CatalogRowKey, Vec<Datum>) {
     let (def, row) = row;
     let values: Vec<Datum> =
         def.indexes[0].columns.iter().map(|column| row[def.column(column)].clone()).collect();
@@ -46,7 +46,7 @@ impl Catalog {
                 view.require(definition)?;
             }
         }
-        let written = self.write_changes(txn, rows::of_whole_table(old), rows::of_whole_table(&new)).await;
+        let written = self.write_changes(txn, rows::all_table_rows(old), rows::all_table_rows(&new)).await;
         written.map_err(|error| name_taken(error, &new.name))?;
         for index in &old.indexes {
             if !new.indexes.iter().any(|other| other.oid == index.oid) {
@@ -70,8 +70,8 @@ impl Catalog {
         before: Vec<Row>,
         after: Vec<Row>,
     ) -> SqlResult<()> {
-        let by_place = |rows: Vec<Row>| -> BTreeMap<Place, Row> {
-            rows.into_iter().map(|row| (place(&row).0, row)).collect()
+        let by_place = |rows: Vec<Row>| -> BTreeMap<CatalogRowKey, Row> {
+            rows.into_iter().map(|row| (catalog_row_key(&row).0, row)).collect()
         };
         let mut before = by_place(before);
         let mut added = Vec::new();
@@ -86,10 +86,10 @@ impl Catalog {
         // Delete first, because an added row may reuse the name of a deleted one.
         for gone in before.into_values() {
             let def: &'static SystemTable = gone.0;
-            self.delete(txn, def, 0, &place(&gone).1).await?;
+            self.delete(txn, def, 0, &catalog_row_key(&gone).1).await?;
         }
         for row in changed {
-            let key = place(&row).1;
+            let key = catalog_row_key(&row).1;
             self.replace(txn, 0, &key, row).await?;
         }
         self.add(txn, added).await
@@ -127,14 +127,14 @@ impl Catalog {
         for index in changed.indexes.iter_mut().filter(|index| which.contains(&index.oid)) {
             self.view(Some(txn)).require(Definition::Index(index.oid))?;
             let tree = self.fresh_tree(txn, index.store.tree).await?;
-            let entries = self.entries_of(index.method, &index.columns).await?;
+            let entries = self.prepare_entry_kind(index.method, &index.columns).await?;
             let fresh = IndexInfo { entries, ..IndexInfo::clone(index) }.over(tree.root, &table.columns);
             // The validity of a partitioned table's index depends on the partitions' indexes.
             let valid = index.valid || table.partitioning.is_none();
             let fresh = IndexInfo { valid, ready: true, ..IndexInfo::clone(&fresh) };
             self.build_index(txn, table, &fresh, memory).await?;
             if fresh.exclusion.is_some() {
-                must_exclude_all(txn, table, &fresh).await?;
+                validate_exclusion(txn, table, &fresh).await?;
             }
             *index = Arc::new(fresh);
         }

@@ -19,7 +19,7 @@ impl Catalog {
         (valid, alone): (bool, bool),
     ) -> SqlResult<Arc<TableInfo>> {
         let check = CheckInfo { oid: self.fresh_oid(), name, condition, valid, alone, merged: false };
-        self.add(txn, vec![rows::of_check(table, &check)]).await?;
+        self.add(txn, vec![rows::check_constraint_row(table, &check)]).await?;
         let mut changed = table.clone();
         changed.checks.push(check);
         changed.checks.sort_by(|a, b| a.name.cmp(&b.name));
@@ -50,7 +50,7 @@ impl Catalog {
     }
 
     async fn put_checked(&self, txn: &mut Transaction, table: TableInfo) -> SqlResult<Arc<TableInfo>> {
-        self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::class_of_table(&table)).await?;
+        self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::table_pg_class_row(&table)).await?;
         let table = Arc::new(table);
         self.put(txn, Relation::Table(table.clone()));
         Ok(table)

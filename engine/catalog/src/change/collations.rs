@@ -3,12 +3,12 @@
 use sextant_tables::txn::Transaction;
 use sextant_values::SqlResult;
 
-use crate::{Catalog, CollationInfo, Commented};
+use crate::{Catalog, CollationInfo, ObjectAddress};
 
 impl Catalog {
     pub async fn create_collation(&self, txn: &mut Transaction, made: &CollationInfo) -> SqlResult<()> {
-        self.comment(txn, made.place(), Some(&made.text())).await?;
-        self.claim(txn, Commented::Collation(made.oid), made.namespace).await
+        self.comment(txn, made.storage_address(), Some(&made.text())).await?;
+        self.init_owner_and_acl(txn, ObjectAddress::Collation(made.oid), made.namespace).await
     }
 
     /// Replaces the definition of a collation with `new`.
@@ -18,12 +18,12 @@ impl Catalog {
         old: &CollationInfo,
         new: &CollationInfo,
     ) -> SqlResult<()> {
-        self.comment(txn, old.place(), None).await?;
-        self.comment(txn, new.place(), Some(&new.text())).await
+        self.comment(txn, old.storage_address(), None).await?;
+        self.comment(txn, new.storage_address(), Some(&new.text())).await
     }
 
     /// Drops an unused collation and its comment.
     pub async fn drop_collation(&self, txn: &mut Transaction, made: &CollationInfo) -> SqlResult<()> {
-        self.drop_comments(txn, Commented::Collation(made.oid)).await
+        self.drop_comments_and_privileges(txn, ObjectAddress::Collation(made.oid)).await
     }
 }

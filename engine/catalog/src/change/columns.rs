@@ -45,7 +45,7 @@ impl Catalog {
         let mut changed = table.clone();
         changed.columns[n].default = default;
         self.delete(txn, &system_tables::PG_ATTRDEF, 0, &key(table, n)).await?;
-        let mut new = rows::of_column(table.oid, n, &changed.columns[n]);
+        let mut new = rows::column_rows(table.oid, n, &changed.columns[n]);
         self.replace(txn, 0, &key(table, n), new.remove(0)).await?;
         self.add(txn, new).await?;
         let changed = Arc::new(changed);
@@ -67,8 +67,8 @@ impl Catalog {
         for index in &mut changed.indexes {
             *index = index.over(index.store.tree.root, &changed.columns);
         }
-        self.add(txn, rows::of_column(table.oid, n, &changed.columns[n])).await?;
-        self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::class_of_table(&changed)).await?;
+        self.add(txn, rows::column_rows(table.oid, n, &changed.columns[n])).await?;
+        self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::table_pg_class_row(&changed)).await?;
         for index in &changed.indexes {
             self.put(txn, Relation::Index(index.clone()));
         }

@@ -7,14 +7,19 @@ use sextant_values::{Datum, SqlResult};
 
 use super::Catalog;
 use crate::model::Change;
-use crate::objects::comment::{Commented, table_of};
+use crate::objects::comment::{ObjectAddress, description_table_for};
 
 impl Catalog {
     /// Sets the comment on an object, or removes it if `text` is `None`.
-    pub async fn comment(&self, txn: &mut Transaction, on: Commented, text: Option<&str>) -> SqlResult<()> {
-        let (class, oid, part) = on.place();
+    pub async fn comment(
+        &self,
+        txn: &mut Transaction,
+        on: ObjectAddress,
+        text: Option<&str>,
+    ) -> SqlResult<()> {
+        let (class, oid, part) = on.object_key();
         let key = [Datum::Oid(oid), Datum::Oid(class), Datum::Int4(part)];
-        let table = table_of(&self.view(Some(txn)), class);
+        let table = description_table_for(&self.view(Some(txn)), class);
         self.delete(txn, table, 0, &key).await?;
         if let Some(text) = text {
             let row = table.row(&[
@@ -25,21 +30,26 @@ impl Catalog {
             ]);
             self.add_again(txn, (table, row)).await?;
         }
-        self.change(txn, Change::Comment(on.place(), text.map(Arc::from)));
+        self.change(txn, Change::Comment(on.object_key(), text.map(Arc::from)));
         txn.begin_statement();
         Ok(())
     }
 
     /// Removes the comments, ownership and privileges of a dropped object and of its columns.
-    pub async fn drop_comments(&self, txn: &mut Transaction, on: Commented) -> SqlResult<()> {
-        self.drop_rights(txn, on).await?;
-        let (class, oid, _) = on.place();
+    pub async fn drop_comments_and_privileges(
+        &self,
+        txn: &mut Transaction,
+        on: ObjectAddress,
+    ) -> SqlResult<()> {
+        self.drop_owner_and_acl(txn, on).await?;
+        let (class, oid, _) = on.object_key();
         let view = self.view(Some(txn));
-        let parts = view.comments_on(class, oid);
+        let parts = view.commented_subids(class, oid);
         if parts.is_empty() {
             return Ok(());
         }
-        self.delete(txn, table_of(&view, class), 0, &[Datum::Oid(oid), Datum::Oid(class)]).await?;
+        self.delete(txn, description_table_for(&view, class), 0, &[Datum::Oid(oid), Datum::Oid(class)])
+            .await?;
         for part in parts {
             self.change(txn, Change::Comment((class, oid, part), None));
         }

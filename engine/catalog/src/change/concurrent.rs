@@ -21,7 +21,7 @@ impl Catalog {
     ) -> SqlResult<u32> {
         let index = self.new_index(txn, table, new, false).await?;
         let oid = index.oid;
-        self.enlist(txn, table, index).await?;
+        self.register_index(txn, table, index).await?;
         Ok(oid)
     }
 
@@ -33,7 +33,7 @@ impl Catalog {
         table: &TableInfo,
         index: &IndexInfo,
     ) -> SqlResult<()> {
-        self.try_keys(txn, table, index).await?;
+        self.check_index_expressions(txn, table, index).await?;
         index.store.enter_all(txn, &table.store).await?;
         if index.unique {
             // Writers from now on see all index entries. This pass finds the duplicates of earlier writers.

@@ -10,15 +10,15 @@ use sextant_tables::txn::{LockWait, TableLock, Transaction, TxnError};
 use sextant_values::{Datum, SqlResult};
 
 use super::Catalog;
-use crate::copy::Copied;
+use crate::copy::CopiedDatabase;
 use crate::model::{Change, Relation};
 use crate::objects::comment;
 use crate::objects::database::{DatabaseChange, DatabaseInfo};
-use crate::privileges::acl::{Acl, EVERYBODY, Given};
-use crate::privileges::kinds::{Kind, Rights};
+use crate::privileges::acl::{Acl, AclItem, PUBLIC_GRANTEE};
+use crate::privileges::kinds::{AclObjectKind, PrivilegeSet};
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::SUPERUSER;
-use crate::{Commented, DatabaseLocale, bootstrap, system_tables};
+use crate::{DatabaseLocale, ObjectAddress, bootstrap, system_tables};
 
 /// The template databases: OID, name, whether connections are allowed, and comment.
 const TEMPLATES: [(u32, &str, bool, &str); 2] = [
@@ -55,15 +55,15 @@ impl Catalog {
         txn.lock_table(list, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
         txn.begin_statement();
         if !self.view(Some(txn)).has_several_databases() {
-            self.list_databases(txn, name).await?;
+            self.create_database_catalog(txn, name).await?;
         }
         Ok(())
     }
 
-    async fn list_databases(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
+    async fn create_database_catalog(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
         space::raise_format(self.system.pool(), space::WITH_DATABASES).await.map_err(TxnError::from)?;
         let before = self.view(Some(txn));
-        let tables = bootstrap::tables(txn, &system_tables::OF_SEVERAL).await?;
+        let tables = bootstrap::tables(txn, &system_tables::MULTI_DATABASE_TABLES).await?;
         self.add(txn, bootstrap::describe(tables.values())).await?;
         for table in tables.into_values() {
             for index in &table.indexes {
@@ -85,7 +85,7 @@ impl Catalog {
             self.add(txn, vec![(&system_tables::PG_SHDESCRIPTION, row)]).await?;
         }
         let on = before.this_database();
-        let (class, oid, part) = on.place();
+        let (class, oid, part) = on.object_key();
         let key = [Datum::Oid(oid), Datum::Oid(class), Datum::Int4(part)];
         self.delete(txn, &system_tables::PG_SHDEPEND, 0, &key).await?;
         let catalog = self.system_table(&system_tables::PG_CLASS, txn)?.store.tree.root;
@@ -98,14 +98,14 @@ impl Catalog {
             catalog,
             sequences: self.sequences.tree().root,
         };
-        let acl = before.acl_kept(on.place());
+        let acl = before.explicit_acl(on.object_key());
         self.add(txn, vec![only.row(before.owner_of(on), acl.as_deref())]).await?;
         self.change(txn, Change::Database(DatabaseChange::Put(Arc::new(only))));
         txn.begin_statement();
         for (oid, name, allows_connections, about) in TEMPLATES {
             let view = self.view(Some(txn));
             let shared = system_tables::SHARED.iter().filter_map(|def| view.table(def.oid).cloned());
-            let catalog = bootstrap::create_beside(txn, &shared.collect::<Vec<_>>()).await?;
+            let catalog = bootstrap::create_additional_database(txn, &shared.collect::<Vec<_>>()).await?;
             let sequences = txn.create_tree().await?.root;
             let template = DatabaseInfo {
                 oid,
@@ -117,15 +117,23 @@ impl Catalog {
                 sequences,
             };
             // PUBLIC may connect to a template but may not create objects in it.
-            let given = |to, rights| Given { to, by: SUPERUSER, rights, options: Rights::NONE };
-            let acl = vec![given(EVERYBODY, Rights::CONNECT), given(SUPERUSER, Kind::Database.rights())];
-            self.list_database(txn, template, SUPERUSER, Some(Acl(acl))).await?;
-            self.comment(txn, Commented::Database(oid), Some(about)).await?;
+            let given = |to, rights| AclItem {
+                grantee: to,
+                grantor: SUPERUSER,
+                privileges: rights,
+                grant_options: PrivilegeSet::NONE,
+            };
+            let acl = vec![
+                given(PUBLIC_GRANTEE, PrivilegeSet::CONNECT),
+                given(SUPERUSER, AclObjectKind::Database.all_privileges()),
+            ];
+            self.register_database(txn, template, SUPERUSER, Some(Acl(acl))).await?;
+            self.comment(txn, ObjectAddress::Database(oid), Some(about)).await?;
         }
         Ok(())
     }
 
-    async fn list_database(
+    async fn register_database(
         &self,
         txn: &mut Transaction,
         new: DatabaseInfo,
@@ -133,7 +141,7 @@ impl Catalog {
         acl: Option<Acl>,
     ) -> SqlResult<()> {
         self.add(txn, vec![new.row(owner, acl.as_ref())]).await?;
-        let place = Commented::Database(new.oid).place();
+        let place = ObjectAddress::Database(new.oid).object_key();
         self.change(txn, Change::Database(DatabaseChange::Put(Arc::new(new))));
         let owned = OwnershipChange::Object(place, owner, acl.map(Arc::new));
         self.change(txn, Change::Ownership(owned));
@@ -146,13 +154,13 @@ impl Catalog {
         &self,
         txn: &mut Transaction,
         new: DatabaseInfo,
-        copied: Copied,
+        copied: CopiedDatabase,
         (owner, locale): (u32, &DatabaseLocale),
     ) -> SqlResult<()> {
-        let Copied { catalog, sequences } = copied;
+        let CopiedDatabase { catalog, sequences } = copied;
         let oid = self.fresh_oid();
         let new = DatabaseInfo { oid, catalog, sequences, ..new };
-        self.list_database(txn, new, owner, None).await?;
+        self.register_database(txn, new, owner, None).await?;
         self.set_locale(txn, oid, locale).await
     }
 
@@ -166,14 +174,14 @@ impl Catalog {
         if *locale == self.view(Some(txn)).locale_of(database) {
             return Ok(());
         }
-        self.comment(txn, Commented::Locale(database), Some(&locale.text())).await
+        self.comment(txn, ObjectAddress::Locale(database), Some(&locale.text())).await
     }
 
     /// Replaces the definition of a database with `changed`.
     pub async fn alter_database(&self, txn: &mut Transaction, changed: DatabaseInfo) -> SqlResult<()> {
         let view = self.view(Some(txn));
-        let on = Commented::Database(changed.oid);
-        let acl = view.acl_kept(on.place());
+        let on = ObjectAddress::Database(changed.oid);
+        let acl = view.explicit_acl(on.object_key());
         let row = changed.row(view.owner_of(on), acl.as_deref());
         self.replace(txn, 0, &[Datum::Oid(changed.oid)], row).await?;
         self.change(txn, Change::Database(DatabaseChange::Put(Arc::new(changed))));
@@ -205,15 +213,15 @@ impl Catalog {
                 pool.write(enter).await.map_err(TxnError::from)?;
             }
         }
-        let on = Commented::Database(database.oid);
+        let on = ObjectAddress::Database(database.oid);
         for (place, _) in self.view(Some(txn)).all_role_settings().filter(|((of, _), _)| *of == database.oid)
         {
             self.set_role_settings(txn, place, Vec::new()).await?;
         }
         self.comment(txn, on, None).await?;
-        self.comment(txn, Commented::Locale(database.oid), None).await?;
+        self.comment(txn, ObjectAddress::Locale(database.oid), None).await?;
         self.delete(txn, &system_tables::PG_DATABASE, 0, &[Datum::Oid(database.oid)]).await?;
-        let owned = OwnershipChange::Object(on.place(), 0, None);
+        let owned = OwnershipChange::Object(on.object_key(), 0, None);
         self.change(txn, Change::Ownership(owned));
         self.change(txn, Change::Database(DatabaseChange::Remove(database.oid)));
         txn.begin_statement();

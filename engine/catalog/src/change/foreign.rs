@@ -7,7 +7,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::{Catalog, rows};
 use crate::model::{ConstraintTiming, ForeignAction, ForeignKeyInfo, Relation, TableInfo};
-use crate::{Commented, system_tables};
+use crate::{ObjectAddress, system_tables};
 
 /// The definition of a new FOREIGN KEY constraint. The fields match those of [`ForeignKeyInfo`].
 #[derive(Debug, Clone)]
@@ -55,7 +55,7 @@ impl Catalog {
             timing: new.timing,
             valid: new.valid,
         });
-        self.add(txn, vec![rows::of_foreign_key(table, &key)]).await?;
+        self.add(txn, vec![rows::foreign_key_row(table, &key)]).await?;
         let mut changed = table.clone();
         changed.foreign_keys.push(key);
         let changed = Arc::new(changed);
@@ -83,7 +83,7 @@ impl Catalog {
         txn: &mut Transaction,
         key: &ForeignKeyInfo,
     ) -> SqlResult<()> {
-        self.drop_comments(txn, Commented::Constraint(key.oid)).await?;
+        self.drop_comments_and_privileges(txn, ObjectAddress::Constraint(key.oid)).await?;
         self.delete(txn, &system_tables::PG_CONSTRAINT, 0, &[Datum::Oid(key.oid)]).await
     }
 }

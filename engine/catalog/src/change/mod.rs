@@ -28,12 +28,12 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::model::{Change, ColumnInfo, ConstraintTiming, Relation, SequenceInfo, TableInfo};
 use super::races::{concurrent_ddl, lock_unchanged};
-use super::{AccessMethod, Catalog, Commented, Materialized, RowSecurity, TypeInfo, relation, stored};
+use super::{AccessMethod, Catalog, Materialized, ObjectAddress, RowSecurity, TypeInfo, relation, stored};
 use crate::objects::exclusion::Exclusion;
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::{collation, exclusion, index};
 use crate::system_tables::SystemTable;
-use crate::{Formula, system_tables};
+use crate::{IndexExpr, system_tables};
 
 /// The definition of a new table.
 #[derive(Debug, Clone)]
@@ -87,7 +87,7 @@ pub struct NewIndex {
     /// See [`IndexInfo::include`].
     pub include: Vec<usize>,
     /// The WHERE clause of a partial index.
-    pub predicate: Option<Arc<Formula>>,
+    pub predicate: Option<Arc<IndexExpr>>,
 }
 
 /// The definition of a new sequence.
@@ -116,8 +116,8 @@ impl Catalog {
     }
 
     async fn add(&self, txn: &mut Transaction, rows: Vec<Row>) -> SqlResult<()> {
-        if rows.iter().any(|(def, row)| collation::needs_rules(def, row)) {
-            self.allow_languages().await?;
+        if rows.iter().any(|(def, row)| collation::needs_icu_support(def, row)) {
+            self.enable_icu_collations().await?;
         }
         for (def, row) in rows {
             let table = self.system_table(def, txn)?;
@@ -155,8 +155,8 @@ impl Catalog {
     /// Replaces the single catalog row whose index columns equal `key`.
     async fn replace(&self, txn: &mut Transaction, index: usize, key: &[Datum], new: Row) -> SqlResult<()> {
         let (def, new) = new;
-        if collation::needs_rules(def, &new) {
-            self.allow_languages().await?;
+        if collation::needs_icu_support(def, &new) {
+            self.enable_icu_collations().await?;
         }
         let table = self.system_table(def, txn)?;
         let index = system_index(&table, def, index)?;
@@ -193,7 +193,7 @@ impl Catalog {
                 merged: false,
             })
             // Columns derived from a query do not yet carry the fields of their row types.
-            .map(|column| view.with_fields(column))
+            .map(|column| view.resolve_row_fields(column))
             .collect();
         let table = Arc::new(TableInfo {
             oid,
@@ -216,10 +216,10 @@ impl Catalog {
             statistics: None,
             activity: Arc::default(),
         });
-        let added = self.add(txn, rows::of_table(&table)).await;
+        let added = self.add(txn, rows::table_rows(&table)).await;
         added.map_err(|e| name_taken(e, &table.name))?;
         self.put(txn, Relation::Table(table.clone()));
-        self.claim(txn, Commented::Relation(oid, 0), table.namespace).await?;
+        self.init_owner_and_acl(txn, ObjectAddress::Relation(oid, 0), table.namespace).await?;
         Ok(table)
     }
 
@@ -235,9 +235,9 @@ impl Catalog {
         let index = self.new_index(txn, table, new, true).await?;
         self.build_index(txn, table, &index, memory).await?;
         if index.exclusion.is_some() {
-            exclusion::must_exclude_all(txn, table, &index).await?;
+            exclusion::validate_exclusion(txn, table, &index).await?;
         }
-        self.enlist(txn, table, index).await
+        self.register_index(txn, table, index).await
     }
 
     /// Creates an empty index.
@@ -251,7 +251,7 @@ impl Catalog {
         self.view(Some(txn)).require_readable(table)?;
         let tree = txn.create_tree().await?;
         let oid = self.fresh_oid();
-        let entries = self.entries_of(new.method, &new.columns).await?;
+        let entries = self.prepare_entry_kind(new.method, &new.columns).await?;
         let predicate = new.predicate.as_ref();
         let store = index::store(
             oid,
@@ -278,7 +278,7 @@ impl Catalog {
             valid,
             ready: true,
             inputs: index::inputs(&new.columns, new.predicate.as_deref()),
-            version: collation::version_of(&new.columns),
+            version: collation::collation_version_for(&new.columns),
             columns: new.columns,
             include: new.include,
             predicate: new.predicate,
@@ -287,20 +287,20 @@ impl Catalog {
     }
 
     /// Adds an index to its table's catalog entry and returns the changed table.
-    async fn enlist(
+    async fn register_index(
         &self,
         txn: &mut Transaction,
         table: &TableInfo,
         index: Arc<IndexInfo>,
     ) -> SqlResult<Arc<TableInfo>> {
-        let added = self.add(txn, rows::of_index(&index)).await;
+        let added = self.add(txn, rows::index_rows(&index)).await;
         added.map_err(|e| name_taken(e, &index.name))?;
         let mut changed = table.clone();
         changed.indexes.push(index.clone());
         changed.indexes.sort_by_key(|i| (!i.primary, i.oid));
         let changed = Arc::new(changed);
         if table.indexes.is_empty() {
-            self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::class_of_table(&changed)).await?;
+            self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::table_pg_class_row(&changed)).await?;
         }
         self.put(txn, Relation::Index(index));
         self.put(txn, Relation::Table(changed.clone()));
@@ -315,7 +315,7 @@ impl Catalog {
         index: &IndexInfo,
         memory: usize,
     ) -> SqlResult<()> {
-        self.try_keys(txn, table, index).await?;
+        self.check_index_expressions(txn, table, index).await?;
         match index.store.build(txn, &table.store, memory).await {
             Ok(_) => Ok(()),
             Err(BuildError::Txn(TxnError::UniqueViolation { row, .. })) => {
@@ -327,7 +327,12 @@ impl Catalog {
     }
 
     /// Evaluates the index's expressions once for every row, to raise any errors that they cause.
-    async fn try_keys(&self, txn: &mut Transaction, table: &TableInfo, index: &IndexInfo) -> SqlResult<()> {
+    async fn check_index_expressions(
+        &self,
+        txn: &mut Transaction,
+        table: &TableInfo,
+        index: &IndexInfo,
+    ) -> SqlResult<()> {
         if index.plain_columns().is_some() {
             return Ok(());
         }
@@ -341,7 +346,7 @@ impl Catalog {
                 index.key(&row, &mut key)?;
                 index.inverted_keys(table, &row)?;
                 // Computing a single key may take a long time.
-                turn::give_way().await;
+                turn::yield_if_due().await;
             }
         }
         Ok(())
@@ -365,7 +370,7 @@ impl Catalog {
         let found = table.store.get(&snapshot, id, &mut bytes).await;
         let wanted = |n| index.store.reads.contains(&n);
         match (found, stored::decode(table, id, &bytes, wanted).await) {
-            (Ok(true), Ok(row)) => match &relation::duplicate(table, index, &row).detail {
+            (Ok(true), Ok(row)) => match &relation::unique_violation(table, index, &row).detail {
                 Some(detail) => error.detail(detail.replace("already exists", "is duplicated")),
                 None => error,
             },
@@ -382,9 +387,9 @@ impl Catalog {
         for index in &mut changed.indexes {
             let tree = self.fresh_tree(txn, index.store.tree).await?;
             *index = index.over(tree.root, &table.columns);
-            self.replace(txn, 0, &[Datum::Oid(index.oid)], rows::class_of_index(index)).await?;
+            self.replace(txn, 0, &[Datum::Oid(index.oid)], rows::index_pg_class_row(index)).await?;
         }
-        self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::class_of_table(&changed)).await?;
+        self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::table_pg_class_row(&changed)).await?;
         for index in &changed.indexes {
             self.put(txn, Relation::Index(index.clone()));
         }
@@ -415,10 +420,10 @@ impl Catalog {
         for key in &table.foreign_keys {
             self.delete_foreign_key(txn, key).await?;
         }
-        self.drop_comments(txn, Commented::Relation(table.oid, 0)).await?;
-        self.drop_comments(txn, Commented::Statistics(table.oid, 0)).await?;
+        self.drop_comments_and_privileges(txn, ObjectAddress::Relation(table.oid, 0)).await?;
+        self.drop_comments_and_privileges(txn, ObjectAddress::Statistics(table.oid, 0)).await?;
         self.drop_triggers(txn, table.oid).await?;
-        self.drop_states(txn, table.oid).await?;
+        self.drop_enabled_states(txn, table.oid).await?;
         self.drop_policies(txn, table.oid).await?;
         for relation in view.relations() {
             if let Relation::Sequence(s) = relation
@@ -448,12 +453,12 @@ impl Catalog {
 
     async fn drop_index_rows(&self, txn: &mut Transaction, index: &IndexInfo) -> SqlResult<()> {
         let oid = [Datum::Oid(index.oid)];
-        self.drop_comments(txn, Commented::Relation(index.oid, 0)).await?;
+        self.drop_comments_and_privileges(txn, ObjectAddress::Relation(index.oid, 0)).await?;
         if index.constraint {
-            self.drop_comments(txn, Commented::Constraint(index.oid)).await?;
+            self.drop_comments_and_privileges(txn, ObjectAddress::Constraint(index.oid)).await?;
             self.delete(txn, &system_tables::PG_CONSTRAINT, 0, &oid).await?;
         }
-        if let Some((def, _)) = collation::of_index(index) {
+        if let Some((def, _)) = collation::index_collations_row(index) {
             self.delete(txn, def, 0, &[Datum::Oid(index.oid), Datum::Oid(system_tables::PG_INDEX.oid)])
                 .await?;
         }
@@ -475,7 +480,7 @@ impl Catalog {
         let mut changed = table.clone();
         changed.indexes.retain(|i| i.oid != index.oid);
         if changed.indexes.is_empty() {
-            self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::class_of_table(&changed)).await?;
+            self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::table_pg_class_row(&changed)).await?;
         }
         self.put(txn, Relation::Table(Arc::new(changed)));
         Ok(())
@@ -503,10 +508,10 @@ impl Catalog {
         });
         // A transaction that rolled back may have used the same OID, so reset the stored sequence value.
         self.sequences.set(&sequence, Some(sequence.start)).await?;
-        let added = self.add(txn, rows::of_sequence(&sequence)).await;
+        let added = self.add(txn, rows::sequence_rows(&sequence)).await;
         added.map_err(|e| name_taken(e, &sequence.name))?;
         self.put(txn, Relation::Sequence(sequence.clone()));
-        self.claim(txn, Commented::Relation(oid, 0), sequence.namespace).await?;
+        self.init_owner_and_acl(txn, ObjectAddress::Relation(oid, 0), sequence.namespace).await?;
         Ok(sequence)
     }
 
@@ -519,7 +524,7 @@ impl Catalog {
         column: usize,
     ) -> SqlResult<()> {
         let owned = Arc::new(SequenceInfo { owner: Some((table, column as i16 + 1)), ..sequence.clone() });
-        for row in rows::of_sequence(&owned) {
+        for row in rows::sequence_rows(&owned) {
             if row.0.oid == system_tables::PG_SEQUENCE.oid {
                 self.replace(txn, 0, &[Datum::Oid(owned.oid)], row).await?;
             }
@@ -535,7 +540,7 @@ impl Catalog {
         old: &SequenceInfo,
         new: SequenceInfo,
     ) -> SqlResult<()> {
-        let written = self.write_changes(txn, rows::of_sequence(old), rows::of_sequence(&new)).await;
+        let written = self.write_changes(txn, rows::sequence_rows(old), rows::sequence_rows(&new)).await;
         written.map_err(|e| name_taken(e, &new.name))?;
         self.put(txn, Relation::Sequence(Arc::new(new)));
         Ok(())
@@ -560,7 +565,7 @@ impl Catalog {
         loop {
             match self.sequences.position(sequence) {
                 Some(position) => return Ok(position),
-                None => self.sequences.find_position(sequence).await?,
+                None => self.sequences.load_position(sequence).await?,
             }
         }
     }
@@ -569,7 +574,7 @@ impl Catalog {
     pub async fn restart_sequence(&self, txn: &mut Transaction, sequence: &SequenceInfo) -> SqlResult<()> {
         let again = Arc::new(SequenceInfo { file: self.fresh_oid(), ..sequence.clone() });
         self.sequences.set(&again, Some(again.start)).await?;
-        for row in rows::of_sequence(&again) {
+        for row in rows::sequence_rows(&again) {
             self.replace(txn, 0, &[Datum::Oid(again.oid)], row).await?;
         }
         self.put(txn, Relation::Sequence(again));
@@ -578,7 +583,7 @@ impl Catalog {
 
     pub async fn drop_sequence(&self, txn: &mut Transaction, sequence: &SequenceInfo) -> SqlResult<()> {
         let oid = [Datum::Oid(sequence.oid)];
-        self.drop_comments(txn, Commented::Relation(sequence.oid, 0)).await?;
+        self.drop_comments_and_privileges(txn, ObjectAddress::Relation(sequence.oid, 0)).await?;
         self.delete(txn, &system_tables::PG_SEQUENCE, 0, &oid).await?;
         self.delete(txn, &system_tables::PG_CLASS, 0, &oid).await?;
         self.change(txn, Change::Remove(sequence.oid));
@@ -589,16 +594,16 @@ impl Catalog {
     /// Creates a schema.
     pub async fn create_namespace(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
         let oid = self.fresh_oid();
-        self.add(txn, vec![rows::of_namespace(name, oid)]).await?;
+        self.add(txn, vec![rows::namespace_row(name, oid)]).await?;
         self.change(txn, Change::PutNamespace(name.to_owned(), oid));
         txn.begin_statement();
-        self.claim(txn, Commented::Schema(oid), 0).await
+        self.init_owner_and_acl(txn, ObjectAddress::Schema(oid), 0).await
     }
 
     /// Renames a schema.
     pub async fn rename_namespace(&self, txn: &mut Transaction, from: &str, to: &str) -> SqlResult<()> {
         let oid = self.view(Some(txn)).namespace(from).unwrap_or_default();
-        self.replace(txn, 0, &[Datum::text(from)], rows::of_namespace(to, oid)).await?;
+        self.replace(txn, 0, &[Datum::text(from)], rows::namespace_row(to, oid)).await?;
         self.change(txn, Change::RenameNamespace(from.to_owned(), to.to_owned()));
         txn.begin_statement();
         Ok(())
@@ -607,7 +612,7 @@ impl Catalog {
     /// Drops an empty schema.
     pub async fn drop_namespace(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
         if let Some(oid) = self.view(Some(txn)).namespace(name) {
-            self.drop_comments(txn, Commented::Schema(oid)).await?;
+            self.drop_comments_and_privileges(txn, ObjectAddress::Schema(oid)).await?;
         }
         self.delete(txn, &system_tables::PG_NAMESPACE, 0, &[Datum::text(name)]).await?;
         self.change(txn, Change::RemoveNamespace(name.to_owned()));

@@ -8,16 +8,16 @@ use sextant_values::{Datum, SqlResult};
 
 use super::Catalog;
 use crate::model::Change;
-use crate::objects::comment::{Commented, Place};
+use crate::objects::comment::{ObjectAddress, ObjectKey};
 use crate::privileges::acl::Acl;
-use crate::privileges::ownership::{DefaultPlace, OwnershipChange};
+use crate::privileges::ownership::{DefaultAclKey, OwnershipChange};
 use crate::privileges::role::SUPERUSER;
 use crate::system_tables;
 
 /// The role that owns the objects that a transaction creates.
-struct Maker(u32);
+struct CreatingRole(u32);
 
-impl Attached for Maker {
+impl Attached for CreatingRole {
     fn committed(&mut self, _: Lsn) {}
 
     fn mark(&self) -> usize {
@@ -29,54 +29,59 @@ impl Attached for Maker {
 
 impl Catalog {
     /// Makes `role` the owner of the objects that the transaction creates from now on.
-    pub fn make_as(&self, txn: &mut Transaction, role: u32) {
-        match txn.attached_mut::<Maker>() {
+    pub fn set_creating_role(&self, txn: &mut Transaction, role: u32) {
+        match txn.attached_mut::<CreatingRole>() {
             Some(maker) => maker.0 = role,
             None if role == SUPERUSER => {}
-            None => txn.attach(Box::new(Maker(role))),
+            None => txn.attach(Box::new(CreatingRole(role))),
         }
     }
 
     /// Records the owner of a new object and applies that owner's default privileges.
-    pub(super) async fn claim(&self, txn: &mut Transaction, on: Commented, namespace: u32) -> SqlResult<()> {
-        let owner = txn.attached::<Maker>().map_or(SUPERUSER, |maker| maker.0);
+    pub(super) async fn init_owner_and_acl(
+        &self,
+        txn: &mut Transaction,
+        on: ObjectAddress,
+        namespace: u32,
+    ) -> SqlResult<()> {
+        let owner = txn.attached::<CreatingRole>().map_or(SUPERUSER, |maker| maker.0);
         let view = self.view(Some(txn));
-        let acl = view.acl_of_new(owner, namespace, view.kind_of(on));
+        let acl = view.acl_for_new_object(owner, namespace, view.acl_object_kind(on));
         if owner == SUPERUSER && acl.is_none() {
             return Ok(());
         }
-        self.set_rights(txn, on.place(), owner, acl).await
+        self.set_owner_and_acl(txn, on.object_key(), owner, acl).await
     }
 
     /// Changes an object's owner. The new owner also replaces the old one in the ACLs of the object and its columns.
-    pub async fn set_owner(&self, txn: &mut Transaction, on: Commented, owner: u32) -> SqlResult<()> {
+    pub async fn set_owner(&self, txn: &mut Transaction, on: ObjectAddress, owner: u32) -> SqlResult<()> {
         let view = self.view(Some(txn));
         let old = view.owner_of(on);
         if old == owner {
             return Ok(());
         }
-        let acl = view.acl_kept(on.place()).map(|acl| acl.of_new_owner(old, owner));
-        self.set_rights(txn, on.place(), owner, acl).await?;
-        if let Commented::Relation(oid, 0) = on {
-            for column in view.columns_given(oid) {
-                let place = Commented::Relation(oid, column).place();
-                let acl = view.acl_kept(place).map(|acl| acl.of_new_owner(old, owner));
-                self.set_rights(txn, place, 0, acl).await?;
+        let acl = view.explicit_acl(on.object_key()).map(|acl| acl.with_new_owner(old, owner));
+        self.set_owner_and_acl(txn, on.object_key(), owner, acl).await?;
+        if let ObjectAddress::Relation(oid, 0) = on {
+            for column in view.columns_with_acl(oid) {
+                let place = ObjectAddress::Relation(oid, column).object_key();
+                let acl = view.explicit_acl(place).map(|acl| acl.with_new_owner(old, owner));
+                self.set_owner_and_acl(txn, place, 0, acl).await?;
             }
         }
         Ok(())
     }
 
     /// Sets an object's ACL. `None` means the built-in default privileges.
-    pub async fn set_acl(&self, txn: &mut Transaction, on: Commented, acl: Option<Acl>) -> SqlResult<()> {
-        let owner = self.view(Some(txn)).owner_kept(on.place());
-        self.set_rights(txn, on.place(), owner, acl).await
+    pub async fn set_acl(&self, txn: &mut Transaction, on: ObjectAddress, acl: Option<Acl>) -> SqlResult<()> {
+        let owner = self.view(Some(txn)).stored_owner(on.object_key());
+        self.set_owner_and_acl(txn, on.object_key(), owner, acl).await
     }
 
-    async fn set_rights(
+    async fn set_owner_and_acl(
         &self,
         txn: &mut Transaction,
-        place: Place,
+        place: ObjectKey,
         owner: u32,
         acl: Option<Acl>,
     ) -> SqlResult<()> {
@@ -105,12 +110,13 @@ impl Catalog {
     }
 
     /// Removes the ownership and privileges of a dropped object and of its columns.
-    pub(super) async fn drop_rights(&self, txn: &mut Transaction, on: Commented) -> SqlResult<()> {
-        let (class, oid, _) = on.place();
+    pub(super) async fn drop_owner_and_acl(&self, txn: &mut Transaction, on: ObjectAddress) -> SqlResult<()> {
+        let (class, oid, _) = on.object_key();
         let view = self.view(Some(txn));
-        let mut places: Vec<Place> = view.columns_given(oid).map(|column| (class, oid, column)).collect();
-        if view.owner_kept(on.place()) != 0 || view.has_acl(on.place()) {
-            places.push(on.place());
+        let mut places: Vec<ObjectKey> =
+            view.columns_with_acl(oid).map(|column| (class, oid, column)).collect();
+        if view.stored_owner(on.object_key()) != 0 || view.has_acl(on.object_key()) {
+            places.push(on.object_key());
         }
         if places.is_empty() {
             return Ok(());
@@ -126,7 +132,7 @@ impl Catalog {
     pub async fn set_default_acl(
         &self,
         txn: &mut Transaction,
-        place: DefaultPlace,
+        place: DefaultAclKey,
         acl: Option<Acl>,
     ) -> SqlResult<()> {
         let (role, namespace, kind) = place;

@@ -7,7 +7,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::Catalog;
 use crate::model::Change;
-use crate::{Commented, PolicyInfo, system_tables};
+use crate::{ObjectAddress, PolicyInfo, system_tables};
 
 impl Catalog {
     /// Creates the policy if its OID is 0, and otherwise replaces the policy with that OID.
@@ -29,7 +29,7 @@ impl Catalog {
     }
 
     pub async fn drop_policy(&self, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
-        self.drop_comments(txn, Commented::Policy(oid)).await?;
+        self.drop_comments_and_privileges(txn, ObjectAddress::Policy(oid)).await?;
         self.delete(txn, &system_tables::PG_POLICY, 0, &[Datum::Oid(oid)]).await?;
         self.change(txn, Change::RemovePolicy(oid));
         txn.begin_statement();

@@ -7,8 +7,8 @@ use sextant_values::{Datum, SqlResult};
 
 use super::Catalog;
 use crate::model::Change;
-use crate::privileges::role::{Membership, RoleChange, RoleInfo, SettingsPlace};
-use crate::{Commented, system_tables};
+use crate::privileges::role::{Membership, RoleChange, RoleInfo, RoleSettingsKey};
+use crate::{ObjectAddress, system_tables};
 
 impl Catalog {
     fn change_roles(&self, txn: &mut Transaction, change: RoleChange) {
@@ -40,7 +40,7 @@ impl Catalog {
         for (place, _) in view.all_role_settings().filter(|((_, of), _)| *of == role) {
             self.set_role_settings(txn, place, Vec::new()).await?;
         }
-        self.drop_comments(txn, Commented::Role(role)).await?;
+        self.drop_comments_and_privileges(txn, ObjectAddress::Role(role)).await?;
         self.delete(txn, &system_tables::PG_AUTHID, 0, &[Datum::Oid(role)]).await?;
         self.change_roles(txn, RoleChange::Remove(role));
         Ok(())
@@ -51,7 +51,7 @@ impl Catalog {
         let key = [Datum::Oid(one.role), Datum::Oid(one.member)];
         self.delete(txn, &system_tables::PG_AUTH_MEMBERS, 0, &key).await?;
         self.add(txn, vec![one.row()]).await?;
-        self.change_roles(txn, RoleChange::Join(one));
+        self.change_roles(txn, RoleChange::Grant(one));
         Ok(())
     }
 
@@ -59,7 +59,7 @@ impl Catalog {
     pub async fn leave_role(&self, txn: &mut Transaction, role: u32, member: u32) -> SqlResult<()> {
         let key = [Datum::Oid(role), Datum::Oid(member)];
         self.delete(txn, &system_tables::PG_AUTH_MEMBERS, 0, &key).await?;
-        self.change_roles(txn, RoleChange::Leave(role, member));
+        self.change_roles(txn, RoleChange::Revoke(role, member));
         Ok(())
     }
 
@@ -67,7 +67,7 @@ impl Catalog {
     pub async fn set_role_settings(
         &self,
         txn: &mut Transaction,
-        place: SettingsPlace,
+        place: RoleSettingsKey,
         settings: Vec<String>,
     ) -> SqlResult<()> {
         let (database, role) = place;

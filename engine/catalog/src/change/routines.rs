@@ -6,27 +6,27 @@ use sextant_tables::txn::Transaction;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::rows::{OWNER, Row};
+use super::rows::{BOOTSTRAP_OWNER, Row};
 use crate::model::Change;
 use crate::stored_expr::to_stored;
-use crate::{Body, Catalog, Commented, RoutineInfo, TriggerInfo, system_tables};
+use crate::{Catalog, ObjectAddress, RoutineBody, RoutineInfo, TriggerInfo, system_tables};
 
 impl Catalog {
     /// Creates a routine and returns its new OID.
     pub async fn create_routine(&self, txn: &mut Transaction, new: RoutineInfo) -> SqlResult<u32> {
         let new = RoutineInfo { oid: self.fresh_oid(), ..new };
         let (oid, namespace) = (new.oid, new.namespace);
-        let added = self.add(txn, vec![of_routine(&new)]).await;
+        let added = self.add(txn, vec![pg_proc_row(&new)]).await;
         added.map_err(|error| routine_taken(error, &new.name))?;
         self.change(txn, Change::PutRoutine(Arc::new(new)));
         txn.begin_statement();
-        self.claim(txn, Commented::Routine(oid), namespace).await?;
+        self.init_owner_and_acl(txn, ObjectAddress::Routine(oid), namespace).await?;
         Ok(oid)
     }
 
     /// Replaces the definition of a routine with `new`.
     pub async fn alter_routine(&self, txn: &mut Transaction, new: RoutineInfo) -> SqlResult<()> {
-        let written = self.replace(txn, 0, &[Datum::Oid(new.oid)], of_routine(&new)).await;
+        let written = self.replace(txn, 0, &[Datum::Oid(new.oid)], pg_proc_row(&new)).await;
         written.map_err(|error| routine_taken(error, &new.name))?;
         self.change(txn, Change::PutRoutine(Arc::new(new)));
         txn.begin_statement();
@@ -35,7 +35,7 @@ impl Catalog {
 
     /// Removes a routine that nothing depends on.
     pub async fn drop_routine(&self, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
-        self.drop_comments(txn, Commented::Routine(oid)).await?;
+        self.drop_comments_and_privileges(txn, ObjectAddress::Routine(oid)).await?;
         self.delete(txn, &system_tables::PG_PROC, 0, &[Datum::Oid(oid)]).await?;
         self.change(txn, Change::RemoveRoutine(oid));
         txn.begin_statement();
@@ -50,7 +50,7 @@ impl Catalog {
         old: Option<u32>,
     ) -> SqlResult<()> {
         let new = TriggerInfo { oid: old.unwrap_or_else(|| self.fresh_oid()), ..new };
-        let row = of_trigger(&new);
+        let row = pg_trigger_row(&new);
         let written = match old {
             Some(oid) => self.replace(txn, 0, &[Datum::Oid(oid)], row).await,
             None => self.add(txn, vec![row]).await,
@@ -62,7 +62,7 @@ impl Catalog {
     }
 
     pub async fn drop_trigger(&self, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
-        self.drop_comments(txn, Commented::Trigger(oid)).await?;
+        self.drop_comments_and_privileges(txn, ObjectAddress::Trigger(oid)).await?;
         self.delete(txn, &system_tables::PG_TRIGGER, 0, &[Datum::Oid(oid)]).await?;
         self.change(txn, Change::RemoveTrigger(oid));
         txn.begin_statement();
@@ -107,17 +107,17 @@ fn texts<'t>(all: impl Iterator<Item = &'t str>) -> Datum {
 }
 
 /// Returns the pg_proc row of a routine.
-pub fn of_routine(routine: &RoutineInfo) -> Row {
+pub fn pg_proc_row(routine: &RoutineInfo) -> Row {
     let inputs = routine.input_oids();
     let defaults: Vec<String> =
         routine.inputs().filter_map(|parameter| parameter.default.as_deref()).map(to_stored).collect();
     let (source, statements) = match &routine.body {
-        Body::Text(text) => (text.clone(), Datum::Null),
-        Body::Aggregate(of) => (of.stored(), Datum::Null),
-        Body::Operator(of) => (of.stored(), Datum::Null),
-        Body::Cast(of) => (of.stored(), Datum::Null),
-        Body::Rule(of) => (of.stored(), Datum::Null),
-        Body::Statements(all, is_return) => {
+        RoutineBody::Text(text) => (text.clone(), Datum::Null),
+        RoutineBody::Aggregate(of) => (of.stored(), Datum::Null),
+        RoutineBody::Operator(of) => (of.stored(), Datum::Null),
+        RoutineBody::Cast(of) => (of.stored(), Datum::Null),
+        RoutineBody::Rule(of) => (of.stored(), Datum::Null),
+        RoutineBody::Statements(all, is_return) => {
             let all: Vec<String> = all.iter().map(|text| to_stored(text)).collect();
             (String::new(), Datum::text(serde_json::json!([all, is_return]).to_string()))
         }
@@ -131,7 +131,7 @@ pub fn of_routine(routine: &RoutineInfo) -> Row {
         ("oid", Datum::Oid(routine.oid)),
         ("proname", Datum::text(routine.name.as_str())),
         ("pronamespace", Datum::Oid(routine.namespace)),
-        ("proowner", Datum::Oid(OWNER)),
+        ("proowner", Datum::Oid(BOOTSTRAP_OWNER)),
         ("prolang", Datum::Oid(routine.language.oid())),
         ("procost", Datum::Float4(routine.cost)),
         ("prorows", Datum::Float4(routine.rows)),
@@ -158,7 +158,7 @@ pub fn of_routine(routine: &RoutineInfo) -> Row {
 }
 
 /// Returns the pg_trigger row of a trigger.
-pub fn of_trigger(trigger: &TriggerInfo) -> Row {
+pub fn pg_trigger_row(trigger: &TriggerInfo) -> Row {
     let text = |text: &Option<String>| text.as_deref().map_or(Datum::Null, Datum::text);
     let (deferrable, deferred) = trigger.constraint.unwrap_or_default();
     let columns: Vec<String> = trigger.columns.iter().map(|n| (n + 1).to_string()).collect();

@@ -3,20 +3,20 @@
 use sextant_values::types::ARRAY_OF;
 use sextant_values::{Datum, Formatting, SqlType, oids, row, text_of};
 
-use super::types::{of_domain_check, of_label};
+use super::types::{domain_check_row, enum_label_row};
 use crate::model::{CheckInfo, ColumnInfo, ForeignKeyInfo, SequenceInfo, TableInfo};
 use crate::objects::index::{IndexColumn, IndexInfo, KeySource};
-use crate::objects::stored_type::to_kept;
+use crate::objects::stored_type::to_stored_type;
 use crate::objects::types::{TypeInfo, TypeKind};
 use crate::objects::view::{ViewDefinition, ViewInfo};
 use crate::objects::{collation, inverted};
 use crate::partition::{PartitionOf, Partitioning, bound};
 use crate::stored_expr::to_stored;
 use crate::system_tables::SystemTable;
-use crate::{PG_CATALOG, TEMPORARY, system_tables};
+use crate::{PG_CATALOG, TEMP_SCHEMA_PREFIX, system_tables};
 
 /// The OID written to the owner columns of catalog rows, which is that of PostgreSQL's bootstrap superuser.
-pub const OWNER: u32 = 10;
+pub const BOOTSTRAP_OWNER: u32 = 10;
 
 /// A row and the system table it belongs to.
 pub type Row = (&'static SystemTable, Vec<Datum>);
@@ -33,7 +33,7 @@ fn class(
         ("oid", Datum::Oid(oid)),
         ("relname", Datum::text(name)),
         ("relnamespace", Datum::Oid(namespace)),
-        ("relowner", Datum::Oid(OWNER)),
+        ("relowner", Datum::Oid(BOOTSTRAP_OWNER)),
         (
             "relam",
             Datum::Oid(match kind {
@@ -54,7 +54,7 @@ fn class(
 }
 
 /// Returns the pg_class row of a table.
-pub(crate) fn class_of_table(table: &TableInfo) -> Row {
+pub(crate) fn table_pg_class_row(table: &TableInfo) -> Row {
     let root = table.store.tree.root.0;
     let kind = match (&table.partitioning, &table.materialized) {
         (Some(_), _) => "p",
@@ -72,7 +72,7 @@ pub(crate) fn class_of_table(table: &TableInfo) -> Row {
         set.push(("relhasrules", Datum::Bool(true)));
         set.push(("relispopulated", Datum::Bool(of.populated)));
     }
-    if table.schema.starts_with(TEMPORARY) {
+    if table.schema.starts_with(TEMP_SCHEMA_PREFIX) {
         set.push(("relpersistence", Datum::text("t")));
     }
     set.extend(options(&table.options));
@@ -84,7 +84,7 @@ fn options(options: &[String]) -> Option<(&'static str, Datum)> {
 }
 
 /// Returns the pg_class row of an index.
-pub(crate) fn class_of_index(index: &IndexInfo) -> Row {
+pub(crate) fn index_pg_class_row(index: &IndexInfo) -> Row {
     let root = index.store.tree.root.0;
     let mut set = class(index.oid, &index.name, index.namespace, "i", index.columns.len(), root);
     set.push(("relam", Datum::Oid(index.method.oid())));
@@ -92,23 +92,23 @@ pub(crate) fn class_of_index(index: &IndexInfo) -> Row {
 }
 
 /// Returns the catalog rows of a table, including its indexes and constraints.
-pub(crate) fn of_whole_table(table: &TableInfo) -> Vec<Row> {
-    let mut rows = of_table(table);
-    rows.extend(table.indexes.iter().flat_map(|index| of_index(index)));
-    rows.extend(table.checks.iter().map(|check| of_check(table, check)));
-    rows.extend(table.foreign_keys.iter().map(|key| of_foreign_key(table, key)));
+pub(crate) fn all_table_rows(table: &TableInfo) -> Vec<Row> {
+    let mut rows = table_rows(table);
+    rows.extend(table.indexes.iter().flat_map(|index| index_rows(index)));
+    rows.extend(table.checks.iter().map(|check| check_constraint_row(table, check)));
+    rows.extend(table.foreign_keys.iter().map(|key| foreign_key_row(table, key)));
     rows
 }
 
 /// Returns the catalog rows of a table, its columns and their defaults, without its indexes.
-pub fn of_table(table: &TableInfo) -> Vec<Row> {
-    let mut rows = vec![class_of_table(table)];
+pub fn table_rows(table: &TableInfo) -> Vec<Row> {
+    let mut rows = vec![table_pg_class_row(table)];
     rows.extend(table.partitioning.as_ref().map(|by| of_partitioning(table, by)));
     rows.extend(table.partition_of.as_ref().map(|of| of_partition(table, of)));
-    rows.extend(table.inherits.iter().enumerate().map(|(n, parent)| of_heir(table, n, *parent)));
-    rows.extend(table.materialized.as_ref().map(|of| of_query(table.oid, &of.definition)));
+    rows.extend(table.inherits.iter().enumerate().map(|(n, parent)| inherits_row(table, n, *parent)));
+    rows.extend(table.materialized.as_ref().map(|of| view_query_row(table.oid, &of.definition)));
     for (n, column) in table.columns.iter().enumerate() {
-        rows.extend(of_column(table.oid, n, column));
+        rows.extend(column_rows(table.oid, n, column));
     }
     rows
 }
@@ -137,7 +137,7 @@ fn of_partition(table: &TableInfo, of: &PartitionOf) -> Row {
 }
 
 /// Returns the pg_inherits row for the table's `n`th parent, counted from 0.
-fn of_heir(table: &TableInfo, n: usize, parent: u32) -> Row {
+fn inherits_row(table: &TableInfo, n: usize, parent: u32) -> Row {
     let row = system_tables::PG_INHERITS.row(&[
         ("inhrelid", Datum::Oid(table.oid)),
         ("inhparent", Datum::Oid(parent)),
@@ -147,7 +147,7 @@ fn of_heir(table: &TableInfo, n: usize, parent: u32) -> Row {
 }
 
 /// Returns the pg_attribute row of the zero-based column `n`, and its pg_attrdef row if it has a default.
-pub(crate) fn of_column(table: u32, n: usize, column: &ColumnInfo) -> Vec<Row> {
+pub(crate) fn column_rows(table: u32, n: usize, column: &ColumnInfo) -> Vec<Row> {
     let number = Datum::Int2(n as i16 + 1);
     let mut rows = vec![attribute(table, n, column)];
     if let Some(default) = &column.default {
@@ -173,10 +173,10 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> Row {
             let bytes = row::stored(value, column.ty);
             Datum::text(text_of(&Datum::Bytea(bytes.into()), SqlType::BYTEA, &Formatting::default()))
         }
-        value => Datum::text(text_of(value, to_kept(column.ty), &Formatting::default())),
+        value => Datum::text(text_of(value, to_stored_type(column.ty), &Formatting::default())),
     };
     let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
-    let kept = to_kept(column.ty);
+    let kept = to_stored_type(column.ty);
     // Only the column knows that it is an array of a domain. Everywhere else it is an array of the base type.
     let of_domain = column.declared.as_ref().filter(|own| declared.is_none() && own.domain().is_some());
     let of_domain = of_domain.map(|domain| domain.oid + ARRAY_OF);
@@ -202,7 +202,7 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> Row {
         ("attislocal", Datum::Bool(true)),
         // Only a flag is stored. The number of parents that have the column is computed when it is displayed.
         ("attinhcount", Datum::Int4(column.merged.into())),
-        ("attcollation", kept_collation(column.ty)),
+        ("attcollation", stored_collation(column.ty)),
         ("attmissingval", missing),
     ]);
     (&system_tables::PG_ATTRIBUTE, row)
@@ -210,7 +210,7 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> Row {
 
 /// Returns the collation OID to store for a type. The default collation is stored as 0, so that it remains the default in a copy
 /// of the database.
-fn kept_collation(ty: SqlType) -> Datum {
+fn stored_collation(ty: SqlType) -> Datum {
     Datum::Oid(if ty.collation.is_default() { 0 } else { ty.collation.oid })
 }
 
@@ -242,7 +242,7 @@ fn text_list(texts: Vec<String>) -> String {
 }
 
 /// Returns the pg_class and pg_index rows of an index, and the pg_constraint row of its constraint, if any.
-pub fn of_index(index: &IndexInfo) -> Vec<Row> {
+pub fn index_rows(index: &IndexInfo) -> Vec<Row> {
     // Attribute number 0 stands for an expression.
     let keys = || vector(index.columns.iter().map(|c| c.column().map_or(0, |n| n as i64 + 1)));
     let texts = index.columns.iter().filter_map(|part| match &part.source {
@@ -276,8 +276,8 @@ pub fn of_index(index: &IndexInfo) -> Vec<Row> {
         ("indexprs", if texts.is_empty() { Datum::Null } else { Datum::text(text_list(texts)) }),
         ("indpred", predicate.map_or(Datum::Null, |predicate| Datum::text(to_stored(predicate.text())))),
     ]);
-    let mut rows = vec![class_of_index(index), (&system_tables::PG_INDEX, row)];
-    rows.extend(collation::of_index(index));
+    let mut rows = vec![index_pg_class_row(index), (&system_tables::PG_INDEX, row)];
+    rows.extend(collation::index_collations_row(index));
     if index.constraint {
         let kind = match (index.primary, &index.exclusion) {
             (true, _) => "p",
@@ -310,7 +310,7 @@ pub fn of_index(index: &IndexInfo) -> Vec<Row> {
 }
 
 /// Returns the pg_constraint row of a CHECK constraint.
-pub fn of_check(table: &TableInfo, check: &CheckInfo) -> Row {
+pub fn check_constraint_row(table: &TableInfo, check: &CheckInfo) -> Row {
     let row = system_tables::PG_CONSTRAINT.row(&[
         ("oid", Datum::Oid(check.oid)),
         ("conname", Datum::text(check.name.as_str())),
@@ -330,7 +330,7 @@ pub fn of_check(table: &TableInfo, check: &CheckInfo) -> Row {
 }
 
 /// Returns the pg_constraint row of a foreign key.
-pub fn of_foreign_key(table: &TableInfo, key: &ForeignKeyInfo) -> Row {
+pub fn foreign_key_row(table: &TableInfo, key: &ForeignKeyInfo) -> Row {
     let numbers = |columns: &[usize]| vector(columns.iter().map(|n| *n as i64 + 1));
     let row = system_tables::PG_CONSTRAINT.row(&[
         ("oid", Datum::Oid(key.oid)),
@@ -356,20 +356,20 @@ pub fn of_foreign_key(table: &TableInfo, key: &ForeignKeyInfo) -> Row {
 }
 
 /// Returns the catalog rows of a view, its columns and its query.
-pub fn of_view(view: &ViewInfo) -> Vec<Row> {
+pub fn view_rows(view: &ViewInfo) -> Vec<Row> {
     let mut set = class(view.oid, &view.name, view.namespace, "v", view.columns.len(), 0);
     set.push(("relhasrules", Datum::Bool(true)));
     set.push(("relfilenode", Datum::Oid(0)));
     set.push(("relreplident", Datum::text("n")));
     set.extend(options(&view.options));
     let mut rows = vec![(&system_tables::PG_CLASS, system_tables::PG_CLASS.row(&set))];
-    rows.extend(view.columns.iter().enumerate().flat_map(|(n, column)| of_column(view.oid, n, column)));
-    rows.push(of_query(view.oid, &view.definition));
+    rows.extend(view.columns.iter().enumerate().flat_map(|(n, column)| column_rows(view.oid, n, column)));
+    rows.push(view_query_row(view.oid, &view.definition));
     rows
 }
 
 /// Returns the pg_rewrite row that stores the query of a view or materialized view.
-fn of_query(view: u32, definition: &ViewDefinition) -> Row {
+fn view_query_row(view: u32, definition: &ViewDefinition) -> Row {
     let rule = system_tables::PG_REWRITE.row(&[
         // The rule reuses the view's OID. OIDs need to be unique only within one system table.
         ("oid", Datum::Oid(view)),
@@ -389,12 +389,12 @@ pub(crate) fn category(ty: SqlType) -> &'static str {
 }
 
 /// Returns the catalog rows of a user-defined type, including its enum labels, domain constraints or fields.
-pub fn of_type(info: &TypeInfo) -> Vec<Row> {
+pub fn type_rows(info: &TypeInfo) -> Vec<Row> {
     let mut set = vec![
         ("oid", Datum::Oid(info.oid)),
         ("typname", Datum::text(info.name.as_str())),
         ("typnamespace", Datum::Oid(info.namespace)),
-        ("typowner", Datum::Oid(OWNER)),
+        ("typowner", Datum::Oid(BOOTSTRAP_OWNER)),
         ("typisdefined", Datum::Bool(true)),
         ("typdelim", Datum::text(",")),
         ("typtypmod", Datum::Int4(-1)),
@@ -406,11 +406,11 @@ pub fn of_type(info: &TypeInfo) -> Vec<Row> {
             set.push(("typbyval", Datum::Bool(true)));
             set.push(("typtype", Datum::text("e")));
             set.push(("typcategory", Datum::text("E")));
-            rows.extend(of.labels().iter().map(|label| of_label(of, label)));
+            rows.extend(of.labels().iter().map(|label| enum_label_row(of, label)));
         }
         TypeKind::Domain(domain) => {
             let base = domain.base;
-            let kept = to_kept(base);
+            let kept = to_stored_type(base);
             let below = domain.below.as_ref().map_or(kept.oid, |below| below.oid);
             let typmod = if domain.below.is_some() { -1 } else { kept.typmod };
             set.push(("typlen", Datum::Int2(base.len())));
@@ -420,12 +420,12 @@ pub fn of_type(info: &TypeInfo) -> Vec<Row> {
             set.push(("typbasetype", Datum::Oid(below)));
             set.push(("typtypmod", Datum::Int4(typmod)));
             set.push(("typnotnull", Datum::Bool(domain.not_null)));
-            set.push(("typcollation", kept_collation(base)));
+            set.push(("typcollation", stored_collation(base)));
             set.push((
                 "typdefault",
                 domain.default.as_deref().map_or(Datum::Null, |text| Datum::text(to_stored(text))),
             ));
-            rows.extend(domain.checks.iter().map(|check| of_domain_check(info, check)));
+            rows.extend(domain.checks.iter().map(|check| domain_check_row(info, check)));
         }
         TypeKind::Composite(fields) => {
             set.push(("typlen", Datum::Int2(-1)));
@@ -440,17 +440,17 @@ pub fn of_type(info: &TypeInfo) -> Vec<Row> {
 }
 
 /// Returns the pg_namespace row of a schema.
-pub(crate) fn of_namespace(name: &str, oid: u32) -> Row {
+pub(crate) fn namespace_row(name: &str, oid: u32) -> Row {
     let row = system_tables::PG_NAMESPACE.row(&[
         ("oid", Datum::Oid(oid)),
         ("nspname", Datum::text(name)),
-        ("nspowner", Datum::Oid(OWNER)),
+        ("nspowner", Datum::Oid(BOOTSTRAP_OWNER)),
     ]);
     (&system_tables::PG_NAMESPACE, row)
 }
 
 /// Returns the pg_class and pg_sequence rows of a sequence.
-pub fn of_sequence(s: &SequenceInfo) -> Vec<Row> {
+pub fn sequence_rows(s: &SequenceInfo) -> Vec<Row> {
     let (owner, column) = s.owner.unwrap_or((0, 0));
     let row = system_tables::PG_SEQUENCE.row(&[
         ("seqrelid", Datum::Oid(s.oid)),

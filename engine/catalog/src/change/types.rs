@@ -11,7 +11,7 @@ use crate::model::Change;
 use crate::objects::domain::{DomainCheck, DomainInfo};
 use crate::objects::types::{TypeInfo, TypeKind};
 use crate::stored_expr::to_stored;
-use crate::{Catalog, ColumnInfo, Commented, Relation, TableInfo, system_tables};
+use crate::{Catalog, ColumnInfo, ObjectAddress, Relation, TableInfo, system_tables};
 
 impl Catalog {
     /// Creates an enum type in a schema. Fails with 23505 on a duplicate label.
@@ -64,11 +64,11 @@ impl Catalog {
     }
 
     async fn create_type(&self, txn: &mut Transaction, info: TypeInfo) -> SqlResult<()> {
-        let added = self.add(txn, rows::of_type(&info)).await;
+        let added = self.add(txn, rows::type_rows(&info)).await;
         added.map_err(|error| type_name_taken(error, &info.name))?;
         let (oid, namespace) = (info.oid, info.namespace);
         self.put_type(txn, info);
-        self.claim(txn, Commented::Type(oid), namespace).await
+        self.init_owner_and_acl(txn, ObjectAddress::Type(oid), namespace).await
     }
 
     /// Allocates an OID for a new enum label or domain constraint.
@@ -79,19 +79,19 @@ impl Catalog {
 
     /// Replaces the definition of a type with `new`.
     pub async fn alter_type(&self, txn: &mut Transaction, old: &TypeInfo, new: TypeInfo) -> SqlResult<()> {
-        let written = self.write_changes(txn, rows::of_type(old), rows::of_type(&new)).await;
+        let written = self.write_changes(txn, rows::type_rows(old), rows::type_rows(&new)).await;
         written.map_err(|error| type_name_taken(error, &new.name))?;
         self.put_type(txn, new);
         Ok(())
     }
 
     /// Updates a table's row-typed columns with the current fields of the relations that define those row types.
-    pub fn know_rows(&self, txn: &mut Transaction, table: &TableInfo) {
+    pub fn refresh_row_type_columns(&self, txn: &mut Transaction, table: &TableInfo) {
         let view = self.view(Some(txn));
         let known = |column: &ColumnInfo| {
             let is_row = column.declared.as_ref().is_some_and(|info| info.oid >= ROW_OF);
             let declared = if is_row { None } else { column.declared.clone() };
-            view.with_fields(ColumnInfo { declared, ..column.clone() })
+            view.resolve_row_fields(ColumnInfo { declared, ..column.clone() })
         };
         let columns: Vec<ColumnInfo> = table.columns.iter().map(known).collect();
         let changed = TableInfo { layout: TableInfo::layout_of(&columns), columns, ..table.clone() };
@@ -106,10 +106,10 @@ impl Catalog {
 
     /// Removes a type that nothing depends on.
     pub async fn drop_type(&self, txn: &mut Transaction, info: &TypeInfo) -> SqlResult<()> {
-        self.drop_comments(txn, Commented::Type(info.oid)).await?;
+        self.drop_comments_and_privileges(txn, ObjectAddress::Type(info.oid)).await?;
         // All attributes of a composite type share the same leading key, so one delete removes them all.
         let mut done: Vec<(u32, Datum)> = Vec::new();
-        for (def, row) in rows::of_type(info) {
+        for (def, row) in rows::type_rows(info) {
             let key = row[def.column(def.indexes[0].columns[0])].clone();
             if !done.contains(&(def.oid, key.clone())) {
                 self.delete(txn, def, 0, std::slice::from_ref(&key)).await?;
@@ -132,7 +132,7 @@ fn type_name_taken(error: SqlError, name: &str) -> SqlError {
 }
 
 /// Returns the pg_enum row of an enum label.
-pub(super) fn of_label(of: &EnumType, label: &EnumLabel) -> rows::Row {
+pub(super) fn enum_label_row(of: &EnumType, label: &EnumLabel) -> rows::Row {
     let row = system_tables::PG_ENUM.row(&[
         ("oid", Datum::Oid(label.oid)),
         ("enumtypid", Datum::Oid(of.oid())),
@@ -144,7 +144,7 @@ pub(super) fn of_label(of: &EnumType, label: &EnumLabel) -> rows::Row {
 }
 
 /// Returns the pg_constraint row of a domain constraint.
-pub(super) fn of_domain_check(info: &TypeInfo, check: &DomainCheck) -> rows::Row {
+pub(super) fn domain_check_row(info: &TypeInfo, check: &DomainCheck) -> rows::Row {
     let row = system_tables::PG_CONSTRAINT.row(&[
         ("oid", Datum::Oid(check.oid)),
         ("conname", Datum::text(check.name.as_str())),

@@ -8,7 +8,7 @@ use sextant_values::{Datum, SqlResult};
 use super::{name_taken, rows};
 use crate::model::{Change, ColumnInfo, Relation};
 use crate::objects::view::{ViewDefinition, ViewInfo};
-use crate::{Catalog, Commented, system_tables};
+use crate::{Catalog, ObjectAddress, system_tables};
 
 impl Catalog {
     pub async fn create_view(
@@ -27,25 +27,25 @@ impl Catalog {
             definition: Arc::new(definition),
             options,
         };
-        let added = self.add(txn, rows::of_view(&view)).await;
+        let added = self.add(txn, rows::view_rows(&view)).await;
         added.map_err(|e| name_taken(e, &view.name))?;
         let (oid, namespace) = (view.oid, view.namespace);
         self.put(txn, Relation::View(Arc::new(view)));
-        self.claim(txn, Commented::Relation(oid, 0), namespace).await
+        self.init_owner_and_acl(txn, ObjectAddress::Relation(oid, 0), namespace).await
     }
 
     /// Replaces a view's name, columns and query with those of `changed`.
     pub async fn alter_view(&self, txn: &mut Transaction, changed: ViewInfo) -> SqlResult<()> {
         self.delete_view_rows(txn, changed.oid).await?;
         txn.begin_statement();
-        let added = self.add(txn, rows::of_view(&changed)).await;
+        let added = self.add(txn, rows::view_rows(&changed)).await;
         added.map_err(|e| name_taken(e, &changed.name))?;
         self.put(txn, Relation::View(Arc::new(changed)));
         Ok(())
     }
 
     pub async fn drop_view(&self, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
-        self.drop_comments(txn, Commented::Relation(oid, 0)).await?;
+        self.drop_comments_and_privileges(txn, ObjectAddress::Relation(oid, 0)).await?;
         self.drop_triggers(txn, oid).await?;
         self.delete_view_rows(txn, oid).await?;
         self.change(txn, Change::Remove(oid));

@@ -10,8 +10,8 @@ use sextant_values::{
 use super::Loader;
 use crate::broken::Definition;
 use crate::long_names::ShortNames;
-use crate::model::{CatalogView, ColumnInfo};
-use crate::objects::stored_type::{from_kept, to_kept};
+use crate::model::{CatalogSnapshot, ColumnInfo};
+use crate::objects::stored_type::{from_stored_type, to_stored_type};
 use crate::objects::types::TypeInfo;
 use crate::stored_expr::from_stored;
 use crate::system_tables::SystemRow;
@@ -37,7 +37,7 @@ impl<'l> Attributes<'l> {
     }
 
     /// Returns the fields of a composite type, and the error of the first field that cannot be loaded, if any.
-    pub(super) fn fields(&self, of: u32, view: &CatalogView) -> (Vec<ColumnInfo>, Option<SqlError>) {
+    pub(super) fn fields(&self, of: u32, view: &CatalogSnapshot) -> (Vec<ColumnInfo>, Option<SqlError>) {
         let (mut fields, mut failure) = (Vec::new(), None);
         for ((_, number), row) in self.rows.range((of, i64::MIN)..=(of, i64::MAX)) {
             fields.push(self.column(of, *number, row, view).unwrap_or_else(|cause| {
@@ -52,7 +52,7 @@ impl<'l> Attributes<'l> {
     pub(super) fn columns(
         &self,
         loader: &Loader<'_>,
-        view: &CatalogView,
+        view: &CatalogSnapshot,
     ) -> SqlResult<HashMap<u32, Vec<ColumnInfo>>> {
         let mut by_table: HashMap<u32, Vec<ColumnInfo>> = HashMap::new();
         for ((table, number), row) in &self.rows {
@@ -86,7 +86,7 @@ impl<'l> Attributes<'l> {
         table: u32,
         number: i64,
         row: &SystemRow<'_>,
-        view: &CatalogView,
+        view: &CatalogSnapshot,
     ) -> SqlResult<ColumnInfo> {
         let name = self.names.short(table, row.text("attname"));
         let own = row.oid("atttypid");
@@ -103,7 +103,7 @@ impl<'l> Attributes<'l> {
         let ty = known.ok_or_else(|| missing_type(own))?;
         let ty = match declared.as_ref().filter(|_| of == own).and_then(|declared| declared.domain()) {
             Some(_) => ty,
-            None => from_kept(SqlType { typmod: row.number("atttypmod") as i32, ..ty }),
+            None => from_stored_type(SqlType { typmod: row.number("atttypmod") as i32, ..ty }),
         };
         // System tables have the same collations in all databases.
         let ty = if table < FIRST_USER_OID { ty } else { view.collated(ty, row.oid("attcollation"))? };
@@ -148,7 +148,7 @@ fn missing(stored: &Datum, ty: SqlType, declared: Option<&TypeInfo>) -> SqlResul
             return Ok(Datum::Null);
         };
         let (mut enums, mut rows_of) = (Vec::new(), Vec::new());
-        declared.collect(&mut enums, &mut rows_of);
+        declared.collect_decoding_types(&mut enums, &mut rows_of);
         return rows::from_stored(&bytes, ty, &UserTypes::new(enums, rows_of));
     }
     match of {
@@ -156,7 +156,7 @@ fn missing(stored: &Datum, ty: SqlType, declared: Option<&TypeInfo>) -> SqlResul
             let label = text.parse().ok().and_then(|oid| of.label(oid));
             label.map(Datum::Enum).ok_or_else(|| SqlError::corrupt("unknown enum label"))
         }
-        None => decode_text(text, to_kept(ty).plain(), &Formatting::default()),
+        None => decode_text(text, to_stored_type(ty).plain(), &Formatting::default()),
     }
 }
 

@@ -10,20 +10,20 @@ use super::Loader;
 use super::constraints::timing;
 use crate::broken::Definition;
 use crate::long_names::ShortNames;
-use crate::model::{CatalogView, ColumnInfo, ConstraintTiming};
-use crate::objects::access_method::{AccessMethod, Entries};
+use crate::model::{CatalogSnapshot, ColumnInfo, ConstraintTiming};
+use crate::objects::access_method::{AccessMethod, IndexEntryKind};
 use crate::objects::exclusion::Exclusion;
 use crate::objects::index::{IndexColumn, IndexInfo, KeySource};
 use crate::objects::{index, inverted};
 use crate::stored_expr::from_stored;
 use crate::system_tables::SystemRow;
-use crate::{Formula, system_tables};
+use crate::{IndexExpr, system_tables};
 
 /// Returns the indexes by table OID.
 pub(super) fn indexes(
     loader: &Loader<'_>,
     columns: &HashMap<u32, Vec<ColumnInfo>>,
-    view: &Arc<CatalogView>,
+    view: &Arc<CatalogSnapshot>,
     names: &ShortNames,
 ) -> SqlResult<HashMap<u32, Vec<Arc<IndexInfo>>>> {
     let name_of = |class: &SystemRow<'_>| names.short(class.oid("relnamespace"), class.text("relname"));
@@ -54,7 +54,7 @@ pub(super) fn indexes(
         let of_table = columns.get(&table).ok_or_else(damaged)?;
         let of = classes.get(&table).map(name_of).ok_or_else(damaged)?;
         let definition = Definition::Index(oid);
-        let bind = |text: &str| loader.formula(definition, text, (&of, of_table), view);
+        let bind = |text: &str| loader.bind_index_expr(definition, text, (&of, of_table), view);
         let options = row.numbers("indoption");
         let parts = key_columns((&row.numbers("indkey"), &options), &row.text("indexprs"), of_table, &bind);
         let mut parts = parts.ok_or_else(damaged)?;
@@ -78,7 +78,7 @@ pub(super) fn indexes(
         let exclusion = exclusions.get(&oid).map(|text| Exclusion::read(text, &parts, view));
         let exclusion = exclusion.and_then(|read| loader.attempt(definition, read)).map(Arc::new);
         // Neither queries nor vacuum touch the entries of an index whose keys cannot be computed.
-        let entries = if loader.has_failed(definition) { Entries::None } else { entries };
+        let entries = if loader.has_failed(definition) { IndexEntryKind::None } else { entries };
         let kind = (entries, unique, nulls_equal);
         let index = IndexInfo {
             oid,
@@ -118,17 +118,17 @@ fn included(row: &SystemRow<'_>, columns: &[ColumnInfo]) -> Vec<usize> {
 impl Loader<'_> {
     /// Binds a stored expression against a table's columns. On failure, records the definition as broken and returns a
     /// placeholder.
-    pub(super) fn formula(
+    pub(super) fn bind_index_expr(
         &self,
         definition: Definition,
         stored: &str,
         (table, columns): (&str, &[ColumnInfo]),
-        view: &Arc<CatalogView>,
-    ) -> Arc<Formula> {
+        view: &Arc<CatalogSnapshot>,
+    ) -> Arc<IndexExpr> {
         let text = from_stored(stored);
-        Arc::new(Formula::of_text(&text, table, columns, view).unwrap_or_else(|cause| {
+        Arc::new(IndexExpr::from_text(&text, table, columns, view).unwrap_or_else(|cause| {
             self.fail(definition, cause.clone());
-            Formula::broken(&text, columns, cause)
+            IndexExpr::broken(&text, columns, cause)
         }))
     }
 }
@@ -139,7 +139,7 @@ pub(super) fn key_columns(
     (attributes, options): (&[i16], &[i16]),
     texts: &str,
     columns: &[ColumnInfo],
-    bind: &dyn Fn(&str) -> Arc<Formula>,
+    bind: &dyn Fn(&str) -> Arc<IndexExpr>,
 ) -> Option<Vec<IndexColumn>> {
     let texts: Vec<String> = serde_json::from_str(texts).unwrap_or_default();
     let mut texts = texts.iter();

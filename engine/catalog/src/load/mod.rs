@@ -18,7 +18,7 @@ use std::sync::Arc;
 use attributes::Attributes;
 use constraints::{checks, foreign_keys};
 use indexes::indexes;
-use partitions::{heirs, partitionings, partitions};
+use partitions::{inheritance_parents, partitionings, partitions};
 use roles::{ownership, roles};
 use routines::{routines, triggers};
 use sextant_pages::btree::Tree;
@@ -31,15 +31,15 @@ use types::{domains_and_composites, enum_types};
 
 use super::broken::{Definition, LoadFailures};
 use super::long_names::ShortNames;
-use super::model::{CatalogView, Change, ColumnInfo, Relation, SequenceInfo, TableInfo};
+use super::model::{CatalogSnapshot, Change, ColumnInfo, Relation, SequenceInfo, TableInfo};
 use super::query_layer::QueryLayer;
 use super::relation;
 use crate::objects::database::{DatabaseChange, DatabaseInfo};
 use crate::objects::index::IndexInfo;
 use crate::objects::policy::{PolicyInfo, RowSecurity};
 use crate::objects::table_statistics;
-use crate::objects::table_statistics::KeptStatistics;
-use crate::objects::types::lacks_fields;
+use crate::objects::table_statistics::StoredStatistics;
+use crate::objects::types::has_unresolved_row_type;
 use crate::objects::view::{Materialized, ViewDefinition, ViewInfo};
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
@@ -121,7 +121,7 @@ pub(super) async fn load(
     pg_class: PageId,
     at: Option<Lsn>,
     query_layer: &'static dyn QueryLayer,
-) -> SqlResult<(CatalogView, u32)> {
+) -> SqlResult<(CatalogSnapshot, u32)> {
     let mut txn = system.begin(Isolation::RepeatableRead);
     txn.begin_statement();
     let mut snapshot = txn.snapshot();
@@ -136,14 +136,15 @@ pub(super) async fn load(
     loader.roots = roots;
     for def in system_tables::ALL {
         match loader.roots.get(&def.oid).copied() {
-            Some(_) if def.oid == system_tables::PG_CLASS.oid || system_tables::is_read_apart(def.oid) => {}
+            Some(_)
+                if def.oid == system_tables::PG_CLASS.oid || system_tables::is_read_on_demand(def.oid) => {}
             Some(root) => loader.read(def, root, &snapshot).await?,
             // The volume predates this system table, which is created after loading.
-            None if system_tables::added().iter().any(|added| added.oid == def.oid) => {}
+            None if system_tables::added_after_first_format().iter().any(|added| added.oid == def.oid) => {}
             None => return Err(SqlError::corrupt(format!("the catalog has no {}", def.name))),
         }
     }
-    for def in system_tables::OF_SEVERAL {
+    for def in system_tables::MULTI_DATABASE_TABLES {
         if let Some(root) = loader.roots.get(&def.oid).copied() {
             loader.read(def, root, &snapshot).await?;
         }
@@ -156,13 +157,13 @@ fn build(
     loader: &Loader<'_>,
     pg_class: PageId,
     query_layer: &'static dyn QueryLayer,
-) -> SqlResult<(CatalogView, u32)> {
-    let mut view = CatalogView::default();
+) -> SqlResult<(CatalogSnapshot, u32)> {
+    let mut view = CatalogSnapshot::default();
     view.query_layer = Some(query_layer);
     let mut last_oid = super::FIRST_USER_OID - 1;
     for row in loader.rows(&system_tables::PG_DATABASE) {
         last_oid = last_oid.max(row.oid("oid"));
-        view.apply(&Change::Database(DatabaseChange::Put(Arc::new(DatabaseInfo::of_row(&row)))));
+        view.apply(&Change::Database(DatabaseChange::Put(Arc::new(DatabaseInfo::from_row(&row)))));
     }
     view.database = view.database_at(pg_class);
     for row in loader.rows(&system_tables::PG_NAMESPACE) {
@@ -187,7 +188,7 @@ fn build(
     }
     for row in loader.rows(&system_tables::PG_POLICY) {
         last_oid = last_oid.max(row.oid("oid"));
-        let policy = PolicyInfo::of_row(&row);
+        let policy = PolicyInfo::from_row(&row);
         for condition in policy.conditions() {
             loader.attempt(Definition::Policy(policy.table, policy.oid), condition.definition.condition());
         }
@@ -200,7 +201,8 @@ fn build(
         let place = (row.oid("classoid"), row.oid("objoid"), row.number("objsubid") as i32);
         view.apply(&Change::Comment(place, Some(row.text("description").into())));
     }
-    last_oid = view.collations().fold(last_oid, |n, made| n.max(made.oid)).max(view.last_oid_of_states());
+    last_oid =
+        view.collations().fold(last_oid, |n, made| n.max(made.oid)).max(view.max_oid_in_enabled_states());
     let order = view.locale_of(view.database).order()?;
     if !order.is_bytes() {
         view.default_collation = Collation { oid: DEFAULT_COLLATION, order };
@@ -230,7 +232,7 @@ fn build(
     let mut columns = attributes.columns(loader, &view)?;
     let mut partitionings = partitionings(loader, &columns, &Arc::new(view.clone()), &relations)?;
     let mut partitions = partitions(loader, &partitionings, &view);
-    let mut heirs = heirs(loader);
+    let mut heirs = inheritance_parents(loader);
     let mut indexes = indexes(loader, &columns, &Arc::new(view.clone()), &relations)?;
     let mut checks = checks(loader, &constraints);
     let mut foreign_keys = foreign_keys(loader, &constraints)?;
@@ -287,8 +289,8 @@ fn build(
                         forced: row.flag("relforcerowsecurity"),
                     },
                     statistics: view
-                        .comment(table_statistics::place_of(oid).place())
-                        .map(|text| KeptStatistics::new(text.clone())),
+                        .comment(table_statistics::statistics_address(oid).object_key())
+                        .map(|text| StoredStatistics::new(text.clone())),
                     activity: Arc::default(),
                 };
                 view.apply(&Change::Put(Relation::Table(Arc::new(table))));
@@ -316,19 +318,19 @@ fn build(
             _ => {}
         }
     }
-    know_fields(&mut view);
+    resolve_row_type_fields(&mut view);
     view.load_failures = Arc::new(loader.failures.take());
     Ok((view, last_oid + 1))
 }
 
 /// Fills in the fields of columns that have another relation's row type. They are known only after all relations are loaded.
-fn know_fields(view: &mut CatalogView) {
+fn resolve_row_type_fields(view: &mut CatalogSnapshot) {
     let tables = view.relations().filter_map(|relation| match relation {
-        Relation::Table(table) if table.columns.iter().any(lacks_fields) => Some(table.clone()),
+        Relation::Table(table) if table.columns.iter().any(has_unresolved_row_type) => Some(table.clone()),
         _ => None,
     });
     for table in tables.collect::<Vec<_>>() {
-        let columns = table.columns.iter().cloned().map(|column| view.with_fields(column));
+        let columns = table.columns.iter().cloned().map(|column| view.resolve_row_fields(column));
         let columns: Vec<ColumnInfo> = columns.collect();
         let changed = TableInfo { layout: TableInfo::layout_of(&columns), columns, ..(*table).clone() };
         view.apply(&Change::Put(Relation::Table(Arc::new(changed))));
@@ -336,7 +338,7 @@ fn know_fields(view: &mut CatalogView) {
 }
 
 /// Gives a name to each schema that was dropped with objects left in it, so that these can be moved or dropped. Returns the highest OID.
-fn add_missing_schemas(loader: &Loader<'_>, view: &mut CatalogView) -> u32 {
+fn add_missing_schemas(loader: &Loader<'_>, view: &mut CatalogSnapshot) -> u32 {
     let places = [
         (&system_tables::PG_CLASS, "relnamespace"),
         (&system_tables::PG_TYPE, "typnamespace"),

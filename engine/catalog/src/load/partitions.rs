@@ -9,8 +9,8 @@ use super::Loader;
 use super::indexes::key_columns;
 use crate::broken::Definition;
 use crate::long_names::ShortNames;
-use crate::lookup::Names;
-use crate::model::{CatalogView, ColumnInfo};
+use crate::lookup::NameResolver;
+use crate::model::{CatalogSnapshot, ColumnInfo};
 use crate::partition::{PartitionBound, PartitionOf, Partitioning, Strategy, bound};
 use crate::system_tables;
 use crate::system_tables::SystemRow;
@@ -19,7 +19,7 @@ use crate::system_tables::SystemRow;
 pub(super) fn partitionings(
     loader: &Loader<'_>,
     columns: &HashMap<u32, Vec<ColumnInfo>>,
-    view: &Arc<CatalogView>,
+    view: &Arc<CatalogSnapshot>,
     names: &ShortNames,
 ) -> SqlResult<HashMap<u32, Arc<Partitioning>>> {
     let mut found = HashMap::new();
@@ -38,7 +38,8 @@ pub(super) fn partitionings(
         let attributes = row.numbers("partattrs");
         let plain = vec![0; attributes.len()];
         let of_table = columns.get(&oid).ok_or_else(damaged)?;
-        let bind = |text: &str| loader.formula(Definition::PartitionKey(oid), text, (&name, of_table), view);
+        let bind =
+            |text: &str| loader.bind_index_expr(Definition::PartitionKey(oid), text, (&name, of_table), view);
         let keys = key_columns((&attributes, &plain), &row.text("partexprs"), of_table, &bind);
         let strategy = Strategy::of_letter(&row.text("partstrat")).ok_or_else(damaged)?;
         found.insert(oid, Arc::new(Partitioning { strategy, keys: keys.ok_or_else(damaged)? }));
@@ -50,7 +51,7 @@ pub(super) fn partitionings(
 pub(super) fn partitions(
     loader: &Loader<'_>,
     partitionings: &HashMap<u32, Arc<Partitioning>>,
-    view: &CatalogView,
+    view: &CatalogSnapshot,
 ) -> HashMap<u32, Arc<PartitionOf>> {
     let mut found = HashMap::new();
     for row in loader.rows(&system_tables::PG_INHERITS).filter(|row| !row.get("inhbound").is_null()) {
@@ -58,7 +59,7 @@ pub(super) fn partitions(
         // A partition whose parent no longer exists is loaded as an ordinary table.
         let Some(by) = partitionings.get(&parent) else { continue };
         let types: Vec<SqlType> = by.keys.iter().map(|key| key.ty).collect();
-        let user_types = UserTypes::needed(types.iter().copied(), &Names::new(Some(view), &[]));
+        let user_types = UserTypes::needed(types.iter().copied(), &NameResolver::new(Some(view), &[]));
         let bound = match loader.has_failed(Definition::PartitionKey(parent)) {
             // Without the partition key, the types of the bound's values are unknown.
             true => None,
@@ -73,7 +74,7 @@ pub(super) fn partitions(
 }
 
 /// Returns the parents of each child table, in the order of its INHERITS clause.
-pub(super) fn heirs(loader: &Loader<'_>) -> HashMap<u32, Vec<u32>> {
+pub(super) fn inheritance_parents(loader: &Loader<'_>) -> HashMap<u32, Vec<u32>> {
     let rows = loader.rows(&system_tables::PG_INHERITS).filter(|row| row.get("inhbound").is_null());
     let mut rows: Vec<SystemRow<'_>> = rows.collect();
     rows.sort_by_key(|row| row.number("inhseqno"));

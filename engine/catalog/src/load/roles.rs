@@ -6,7 +6,7 @@ use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::{Loader, list};
 use crate::privileges::acl::Acl;
-use crate::privileges::kinds::Kind;
+use crate::privileges::kinds::AclObjectKind;
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::{Membership, RoleChange, RoleInfo};
 use crate::system_tables;
@@ -19,8 +19,8 @@ pub(super) fn roles<'a>(loader: &'a Loader<'_>) -> impl Iterator<Item = RoleChan
     let settings = loader.rows(&system_tables::PG_DB_ROLE_SETTING).map(|row| {
         RoleChange::Settings((row.oid("setdatabase"), row.oid("setrole")), list(&row, "setconfig"))
     });
-    let roles = roles.map(|row| RoleChange::Put(Arc::new(RoleInfo::of_row(&row))));
-    roles.chain(members.map(|row| RoleChange::Join(Membership::of_row(&row)))).chain(settings)
+    let roles = roles.map(|row| RoleChange::Put(Arc::new(RoleInfo::from_row(&row))));
+    roles.chain(members.map(|row| RoleChange::Grant(Membership::from_row(&row)))).chain(settings)
 }
 
 /// Returns all owners, ACLs and default privileges, as changes to apply.
@@ -28,7 +28,7 @@ pub(super) fn ownership<'a>(loader: &'a Loader<'_>) -> impl Iterator<Item = SqlR
     let acl = |row: &SystemRow<'_>, column: &str| match row.get(column) {
         Datum::Text(text) => {
             let damaged = || SqlError::corrupt(format!("the stored ACL \"{text}\" cannot be parsed"));
-            Acl::of_stored(text).map(|acl| Some(Arc::new(acl))).ok_or_else(damaged)
+            Acl::from_stored(text).map(|acl| Some(Arc::new(acl))).ok_or_else(damaged)
         }
         _ => Ok(None),
     };
@@ -39,7 +39,7 @@ pub(super) fn ownership<'a>(loader: &'a Loader<'_>) -> impl Iterator<Item = SqlR
     let later = loader.rows(&system_tables::PG_DEFAULT_ACL).map(move |row| {
         let kind = row.text("defaclobjtype");
         let damaged = || SqlError::corrupt(format!("pg_default_acl has an unknown object type \"{kind}\""));
-        let kind = Kind::of_letter(&kind).ok_or_else(damaged)?;
+        let kind = AclObjectKind::from_letter(&kind).ok_or_else(damaged)?;
         let place = (row.oid("defaclrole"), row.oid("defaclnamespace"), kind);
         Ok(OwnershipChange::Default(place, acl(&row, "defaclacl")?))
     });

@@ -5,11 +5,11 @@ use sextant_values::{Datum, SqlError, SqlType, sqlstate};
 
 use super::{Loader, list};
 use crate::broken::Definition;
-use crate::model::CatalogView;
+use crate::model::CatalogSnapshot;
 use crate::objects::aggregate::AggregateInfo;
 use crate::objects::cast::CastInfo;
 use crate::objects::operator::OperatorInfo;
-use crate::objects::routine::{Body, DeclaredType, Language, Parameter, RoutineInfo, Way};
+use crate::objects::routine::{DeclaredType, Language, Parameter, ParameterMode, RoutineBody, RoutineInfo};
 use crate::objects::rule::RuleInfo;
 use crate::objects::trigger::TriggerInfo;
 use crate::stored_expr::from_stored;
@@ -17,7 +17,7 @@ use crate::system_tables::SystemRow;
 use crate::{CacheSlot, system_tables};
 
 /// Returns the user-defined routines.
-pub(super) fn routines(loader: &Loader<'_>, view: &CatalogView) -> Vec<RoutineInfo> {
+pub(super) fn routines(loader: &Loader<'_>, view: &CatalogSnapshot) -> Vec<RoutineInfo> {
     let declared = |oid: u32| {
         let of_user = view.type_info(oid).map(|info| info.value_type());
         DeclaredType {
@@ -36,7 +36,8 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogView) -> Vec<RoutineIn
         let (ways, names) = (row.text("proargmodes"), list(&row, "proargnames"));
         let mut parameters = Vec::new();
         for ((of, way), name) in types.zip(ways.chars()).zip(names) {
-            let way = Way::of_letter(&way.to_string()).ok_or_else(damaged).unwrap_or(Way::In);
+            let way =
+                ParameterMode::of_letter(&way.to_string()).ok_or_else(damaged).unwrap_or(ParameterMode::In);
             let name = (!name.is_empty()).then_some(name);
             parameters.push(Parameter { name, way, of, default: None });
         }
@@ -48,18 +49,21 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogView) -> Vec<RoutineIn
         }
         let source = row.text("prosrc");
         let body = match (row.text("prokind").as_str(), row.get("prosqlbody")) {
-            ("a", _) => AggregateInfo::read(&source, &declared).map(Box::new).map(Body::Aggregate),
-            ("c", _) => CastInfo::read(&source).map(Box::new).map(Body::Cast),
-            ("r", _) => RuleInfo::read(&source).map(Box::new).map(Body::Rule),
-            ("o", _) => OperatorInfo::read(&source).map(Box::new).map(Body::Operator),
+            ("a", _) => AggregateInfo::read(&source, &declared).map(Box::new).map(RoutineBody::Aggregate),
+            ("c", _) => CastInfo::read(&source).map(Box::new).map(RoutineBody::Cast),
+            ("r", _) => RuleInfo::read(&source).map(Box::new).map(RoutineBody::Rule),
+            ("o", _) => OperatorInfo::read(&source).map(Box::new).map(RoutineBody::Operator),
             (_, Datum::Text(text)) => {
                 serde_json::from_str(text).ok().map(|(statements, is_return): (Vec<String>, bool)| {
-                    Body::Statements(statements.iter().map(|text| from_stored(text)).collect(), is_return)
+                    RoutineBody::Statements(
+                        statements.iter().map(|text| from_stored(text)).collect(),
+                        is_return,
+                    )
                 })
             }
-            _ => Some(Body::Text(source.clone())),
+            _ => Some(RoutineBody::Text(source.clone())),
         };
-        let body = body.ok_or_else(damaged).unwrap_or(Body::Text(source));
+        let body = body.ok_or_else(damaged).unwrap_or(RoutineBody::Text(source));
         let real = |column: &str| match row.get(column) {
             Datum::Float4(number) => *number,
             _ => 0.0,
@@ -94,7 +98,7 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogView) -> Vec<RoutineIn
 
 pub(super) fn triggers(loader: &Loader<'_>) -> Vec<TriggerInfo> {
     let one = |row: SystemRow<'_>| {
-        let (time, each_row, events) = TriggerInfo::of_kind(row.number("tgtype") as i16);
+        let (time, each_row, events) = TriggerInfo::decode_tgtype(row.number("tgtype") as i16);
         let text = |column: &str| row.get(column).as_str().map(str::to_owned);
         let timing = (row.flag("tgdeferrable"), row.flag("tginitdeferred"));
         TriggerInfo {

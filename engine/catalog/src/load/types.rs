@@ -8,9 +8,9 @@ use sextant_values::{Datum, EnumLabel, EnumType, SqlError, SqlType, sqlstate};
 use super::Loader;
 use super::attributes::{Attributes, missing_type, type_of_width};
 use crate::broken::Definition;
-use crate::model::{CatalogView, Change};
+use crate::model::{CatalogSnapshot, Change};
 use crate::objects::domain::{DomainCheck, DomainInfo};
-use crate::objects::stored_type::from_kept;
+use crate::objects::stored_type::from_stored_type;
 use crate::objects::types::{TypeInfo, TypeKind};
 use crate::stored_expr::from_stored;
 use crate::system_tables;
@@ -20,7 +20,7 @@ use crate::system_tables::SystemRow;
 pub(super) fn domains_and_composites(
     loader: &Loader<'_>,
     attributes: &Attributes<'_>,
-    view: &mut CatalogView,
+    view: &mut CatalogSnapshot,
 ) {
     let checks = domain_checks(loader);
     let rows =
@@ -60,7 +60,7 @@ pub(super) fn domains_and_composites(
 }
 
 /// Returns the user-defined enum types with their labels.
-pub(super) fn enum_types(loader: &Loader<'_>, view: &CatalogView) -> Vec<TypeInfo> {
+pub(super) fn enum_types(loader: &Loader<'_>, view: &CatalogSnapshot) -> Vec<TypeInfo> {
     let mut labels: HashMap<u32, Vec<EnumLabel>> = HashMap::new();
     for row in loader.rows(&system_tables::PG_ENUM) {
         let (sort_order, key) = match (row.get("enumsortorder"), row.get("enumkey")) {
@@ -97,13 +97,17 @@ fn domain_checks(loader: &Loader<'_>) -> HashMap<u32, Vec<DomainCheck>> {
 }
 
 /// Loads a domain. If its base type or collation is missing, returns a placeholder and the error.
-fn domain(row: &SystemRow<'_>, checks: Vec<DomainCheck>, view: &CatalogView) -> (TypeKind, Option<SqlError>) {
+fn domain(
+    row: &SystemRow<'_>,
+    checks: Vec<DomainCheck>,
+    view: &CatalogSnapshot,
+) -> (TypeKind, Option<SqlError>) {
     let of = row.oid("typbasetype");
     let below = view.type_info(of).cloned();
     let typmod = row.number("typtypmod") as i32;
     let base = match &below {
         Some(below) => Some(below.value_type()),
-        None => SqlType::from_stored_oid(of).map(|ty| from_kept(SqlType { typmod, ..ty })),
+        None => SqlType::from_stored_oid(of).map(|ty| from_stored_type(SqlType { typmod, ..ty })),
     };
     let base = base.ok_or_else(|| missing_type(of)).and_then(|base| match row.oid("typcollation") {
         0 if below.is_some() => Ok(base),

@@ -19,7 +19,7 @@ pub enum AccessMethod {
 
 /// The kind of entries that an index stores for each row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Entries {
+pub enum IndexEntryKind {
     /// The index stores no entries.
     None,
     /// The index stores one entry per row, sorted by key.
@@ -81,11 +81,11 @@ impl AccessMethod {
 
     /// Returns the kind of entries that a new index with this method stores.
     #[must_use]
-    pub fn entries(self) -> Entries {
+    pub fn entries(self) -> IndexEntryKind {
         match self {
-            AccessMethod::Btree | AccessMethod::Hash | AccessMethod::Brin => Entries::Ordered,
-            AccessMethod::Gin => Entries::Inverted,
-            AccessMethod::Gist | AccessMethod::Spgist => Entries::None,
+            AccessMethod::Btree | AccessMethod::Hash | AccessMethod::Brin => IndexEntryKind::Ordered,
+            AccessMethod::Gin => IndexEntryKind::Inverted,
+            AccessMethod::Gist | AccessMethod::Spgist => IndexEntryKind::None,
         }
     }
 

@@ -5,26 +5,26 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// A table's counter of updated and deleted rows. All versions of the table's definition share it.
 #[derive(Debug, Default)]
-pub struct Activity {
-    changed: AtomicU64,
+pub struct TableActivity {
+    record_changes: AtomicU64,
 }
 
-impl Activity {
+impl TableActivity {
     /// Records that a statement updated or deleted this many rows.
     pub fn changed(&self, rows: u64) {
         if rows > 0 {
-            self.changed.fetch_add(rows, Ordering::Relaxed);
+            self.record_changes.fetch_add(rows, Ordering::Relaxed);
         }
     }
 
     /// Returns the number of rows updated or deleted since the last [`Activity::forget`].
     #[must_use]
     pub fn changes(&self) -> u64 {
-        self.changed.load(Ordering::Relaxed)
+        self.record_changes.load(Ordering::Relaxed)
     }
 
     /// Subtracts the `known` changes that new statistics already reflect.
     pub fn forget(&self, known: u64) {
-        self.changed.fetch_sub(known.min(self.changes()), Ordering::Relaxed);
+        self.record_changes.fetch_sub(known.min(self.changes()), Ordering::Relaxed);
     }
 }

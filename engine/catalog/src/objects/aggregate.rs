@@ -14,9 +14,9 @@ use crate::stored_expr::{from_stored, to_stored};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AggregateInfo {
     /// The state and support functions for ordinary aggregation.
-    pub plain: Steps,
+    pub plain: AggregateFunctions,
     /// The state and support functions for moving-aggregate mode, in which rows can leave a window frame.
-    pub moving: Option<Steps>,
+    pub moving: Option<AggregateFunctions>,
     /// COMBINEFUNC, SERIALFUNC and DESERIALFUNC. They are stored and displayed but never called.
     pub parts: [Option<String>; 3],
     /// The SORTOP option. It is stored and displayed but never used.
@@ -27,7 +27,7 @@ pub struct AggregateInfo {
 
 /// The state type and support functions of one aggregation mode.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Steps {
+pub struct AggregateFunctions {
     /// The state type (STYPE), which may be polymorphic, such as `anyelement`.
     pub state: DeclaredType,
     /// The initial state (INITCOND), in the text form of the state type.
@@ -47,7 +47,7 @@ pub struct Steps {
 /// The stored form of [`Steps`], with the state type as an OID.
 type StoredSteps = (u32, Option<String>, String, Option<String>, Option<String>, String, i32);
 
-impl Steps {
+impl AggregateFunctions {
     fn stored(&self) -> StoredSteps {
         let text = |text: &Option<String>| text.as_deref().map(to_stored);
         let (transition, modify) = (to_stored(&self.transition), self.modify.clone());
@@ -55,10 +55,10 @@ impl Steps {
         (self.state.oid, self.initial.clone(), transition, inverse, finish, modify, self.space)
     }
 
-    fn read(stored: StoredSteps, declared: &dyn Fn(u32) -> DeclaredType) -> Steps {
+    fn read(stored: StoredSteps, declared: &dyn Fn(u32) -> DeclaredType) -> AggregateFunctions {
         let (state, initial, transition, inverse, finish, modify, space) = stored;
         let text = |text: Option<String>| text.as_deref().map(from_stored);
-        Steps {
+        AggregateFunctions {
             state: declared(state),
             initial,
             transition: from_stored(&transition),
@@ -80,7 +80,7 @@ impl Steps {
 impl AggregateInfo {
     /// Serializes the definition as JSON for `prosrc`.
     pub fn stored(&self) -> String {
-        let moving = self.moving.as_ref().map(Steps::stored);
+        let moving = self.moving.as_ref().map(AggregateFunctions::stored);
         let (plain, parts) = (self.plain.stored(), &self.parts);
         match self.direct {
             None => json!([plain, moving, parts, self.sort_operator]).to_string(),
@@ -98,17 +98,25 @@ impl AggregateInfo {
                 ((plain, moving, parts, operator), Some(direct))
             }
         };
-        let moving = moving.map(|moving| Steps::read(moving, declared));
-        Some(AggregateInfo { plain: Steps::read(plain, declared), moving, parts, sort_operator, direct })
+        let moving = moving.map(|moving| AggregateFunctions::read(moving, declared));
+        Some(AggregateInfo {
+            plain: AggregateFunctions::read(plain, declared),
+            moving,
+            parts,
+            sort_operator,
+            direct,
+        })
     }
 
     /// Returns the ordinary mode, followed by the moving-aggregate mode if there is one.
-    pub fn steps(&self) -> impl Iterator<Item = &Steps> {
+    pub fn modes(&self) -> impl Iterator<Item = &AggregateFunctions> {
         std::iter::once(&self.plain).chain(&self.moving)
     }
 
     /// Returns the SQL text of all support function calls.
-    pub fn texts(&self) -> impl Iterator<Item = &str> {
-        self.steps().flat_map(Steps::texts).chain(self.parts.iter().flatten().map(String::as_str))
+    pub fn expression_texts(&self) -> impl Iterator<Item = &str> {
+        self.modes()
+            .flat_map(AggregateFunctions::texts)
+            .chain(self.parts.iter().flatten().map(String::as_str))
     }
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 use sextant_values::SqlType;
 use sextant_values::functions::Volatility;
 
-use super::routine::{Body, DeclaredType, Language, Parameter, RoutineInfo, Way};
+use super::routine::{DeclaredType, Language, Parameter, ParameterMode, RoutineBody, RoutineInfo};
 use crate::{CacheSlot, PG_CATALOG};
 
 /// The OID of `sextant_check_definitions`, from the range that PostgreSQL leaves to its forks.
@@ -59,8 +59,8 @@ fn routine(
         language: Language::PlPgSql,
         parameters: inputs
             .iter()
-            .map(parameter(Way::In))
-            .chain(columns.iter().map(parameter(Way::Out)))
+            .map(parameter(ParameterMode::In))
+            .chain(columns.iter().map(parameter(ParameterMode::Out)))
             .collect(),
         result: declared(result),
         gives_rows: !columns.is_empty(),
@@ -72,7 +72,7 @@ fn routine(
         cost: 100.0,
         rows: 10_000.0,
         settings: Vec::new(),
-        body: Body::Text(body),
+        body: RoutineBody::Text(body),
         program: CacheSlot::default(),
     })
 }

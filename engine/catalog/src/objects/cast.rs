@@ -5,11 +5,11 @@ use serde_json::json;
 use sextant_values::cast::Context;
 
 use super::routine::RoutineInfo;
-use crate::CatalogView;
+use crate::CatalogSnapshot;
 use crate::stored_expr::{from_stored, to_stored};
 
 /// The routine name under which all user-defined casts are stored.
-pub const CAST: &str = "::";
+pub const CAST_ROUTINE_NAME: &str = "::";
 
 /// The definition of a user-defined cast, apart from its source and target types.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,7 +34,7 @@ impl CastInfo {
     }
 
     /// Returns the context in which the cast may be applied.
-    pub fn when(&self) -> Context {
+    pub fn coercion_context(&self) -> Context {
         match self.context {
             'i' => Context::Implicit,
             'a' => Context::Assignment,
@@ -43,11 +43,11 @@ impl CastInfo {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Looks up the user-defined cast between two type OIDs.
     pub fn cast(&self, from: u32, to: u32) -> Option<&std::sync::Arc<RoutineInfo>> {
         let is_it =
             |one: &&std::sync::Arc<RoutineInfo>| one.inputs().map(|input| input.of.ty.oid).eq([from, to]);
-        self.routines_named(CAST).iter().find(is_it)
+        self.routines_named(CAST_ROUTINE_NAME).iter().find(is_it)
     }
 }

@@ -10,10 +10,10 @@ use sextant_tables::txn::TxnError;
 use sextant_values::collation::{ICU_VERSION, known};
 use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, TextOrder, oids, sqlstate};
 
-use super::comment::{Commented, Comments, Place};
+use super::comment::{Comments, ObjectAddress, ObjectKey};
 use super::event_trigger;
 use super::index::{IndexColumn, IndexInfo};
-use crate::model::CatalogView;
+use crate::model::CatalogSnapshot;
 use crate::system_tables::SystemTable;
 use crate::{Catalog, PG_CATALOG, system_tables};
 
@@ -38,8 +38,8 @@ pub struct CollationInfo {
 
 impl CollationInfo {
     /// Returns the address under which the definition is stored.
-    pub fn place(&self) -> Commented {
-        Commented::KeptCollation(self.oid, self.namespace)
+    pub fn storage_address(&self) -> ObjectAddress {
+        ObjectAddress::CollationDefinition(self.oid, self.namespace)
     }
 
     /// Serializes the definition as JSON for storage.
@@ -47,7 +47,7 @@ impl CollationInfo {
         json!([self.name, self.locale, self.deterministic, self.version]).to_string()
     }
 
-    fn read((class, oid, namespace): Place, text: &str) -> Option<CollationInfo> {
+    fn read((class, oid, namespace): ObjectKey, text: &str) -> Option<CollationInfo> {
         let (name, locale, deterministic, version) = serde_json::from_str(text).ok()?;
         let is_kept = class == PG_COLLATION && namespace != 0;
         is_kept.then_some(CollationInfo {
@@ -85,18 +85,18 @@ pub struct DatabaseLocale {
 }
 
 /// Whether the type is `name` or `name[]`.
-pub fn is_name(ty: SqlType) -> bool {
+pub fn is_name_type(ty: SqlType) -> bool {
     ty.element().unwrap_or(ty).oid == oids::NAME
 }
 
 /// Whether a libc locale name, such as "C" or "POSIX", means byte order.
-pub fn is_by_bytes(name: &str) -> bool {
+pub fn is_byte_order_locale(name: &str) -> bool {
     let bare = name.split('.').next().unwrap_or_default();
     bare.is_empty() || bare == "C" || bare == "POSIX"
 }
 
 /// Returns the ICU locale for a libc locale name. The encoding suffix is ignored, because text is always UTF-8.
-pub fn of_library(name: &str) -> Option<&'static str> {
+pub fn icu_locale_for_libc(name: &str) -> Option<&'static str> {
     known::named(name.split(['.', '@']).next()?)?.locale
 }
 
@@ -122,14 +122,16 @@ impl DatabaseLocale {
     pub fn locale(&self) -> Option<&str> {
         match &self.icu {
             Some(icu) if self.provider == 'i' => Some(icu),
-            _ if is_by_bytes(&self.collate) => None,
-            _ => of_library(&self.collate),
+            _ if is_byte_order_locale(&self.collate) => None,
+            _ => icu_locale_for_libc(&self.collate),
         }
     }
 
     /// Whether the locale is supported.
     pub fn is_known(&self) -> bool {
-        self.provider == 'i' || is_by_bytes(&self.collate) || of_library(&self.collate).is_some()
+        self.provider == 'i'
+            || is_byte_order_locale(&self.collate)
+            || icu_locale_for_libc(&self.collate).is_some()
     }
 
     /// Returns the locale's sort order.
@@ -138,7 +140,7 @@ impl DatabaseLocale {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the user-defined collations, oldest first.
     pub fn collations(&self) -> impl Iterator<Item = CollationInfo> {
         let all = (PG_COLLATION, 0, i32::MIN)..=(PG_COLLATION, u32::MAX, i32::MAX);
@@ -146,7 +148,7 @@ impl CatalogView {
     }
 
     /// Returns the description entries that store the user-defined collations.
-    pub(crate) fn kept_collations(&self) -> Comments {
+    pub(crate) fn stored_collation_entries(&self) -> Comments {
         let all = (PG_COLLATION, 0, i32::MIN)..=(PG_COLLATION, u32::MAX, i32::MAX);
         self.comments.range(all).map(|(place, text)| (*place, text.clone())).collect()
     }
@@ -159,7 +161,8 @@ impl CatalogView {
     /// Applies the stored collation OID `kept` to a type. 0 means the default collation.
     pub fn collated(&self, ty: SqlType, kept: u32) -> SqlResult<SqlType> {
         // The `name` type sorts by bytes in every database.
-        if !ty.is_collatable() || (kept == 0 && (self.default_collation.order.is_bytes() || is_name(ty))) {
+        if !ty.is_collatable() || (kept == 0 && (self.default_collation.order.is_bytes() || is_name_type(ty)))
+        {
             return Ok(ty);
         }
         Ok(ty.with_collation(self.collation(kept)?))
@@ -194,25 +197,25 @@ impl CatalogView {
 
     /// Returns the locale of a database.
     pub fn locale_of(&self, database: u32) -> DatabaseLocale {
-        let kept = self.comments.get(&Commented::Locale(database).place());
+        let kept = self.comments.get(&ObjectAddress::Locale(database).object_key());
         kept.and_then(|text| DatabaseLocale::read(text)).unwrap_or_default()
     }
 }
 
-impl Commented {
-    pub(crate) const KEPT_PART: i32 = PART;
+impl ObjectAddress {
+    pub(crate) const DEFINITION_SUBID: i32 = PART;
 }
 
 /// Whether a description entry stores a collation, locale or event trigger definition rather than a comment.
-pub fn is_kept((class, oid, part): Place) -> bool {
-    event_trigger::is_kept((class, oid, part))
+pub fn is_stored_definition((class, oid, part): ObjectKey) -> bool {
+    event_trigger::is_event_trigger_definition((class, oid, part))
         || (class == PG_COLLATION && part != 0)
         || class == system_tables::PG_INDEX.oid
         || (class == system_tables::PG_DATABASE.oid && part == PART)
 }
 
 /// Returns the pg_description row that records an index's collations, or `None` if the index needs none.
-pub(crate) fn of_index(index: &IndexInfo) -> Option<(&'static SystemTable, Vec<Datum>)> {
+pub(crate) fn index_collations_row(index: &IndexInfo) -> Option<(&'static SystemTable, Vec<Datum>)> {
     let own = |part: &IndexColumn| part.recollated.then_some(part.ty.collation.oid);
     let collations: Vec<Option<u32>> = index.columns.iter().map(own).collect();
     if index.version.is_none() && collations.iter().all(Option::is_none) {
@@ -228,24 +231,24 @@ pub(crate) fn of_index(index: &IndexInfo) -> Option<(&'static SystemTable, Vec<D
 }
 
 /// The collation data stored for an index: the collation version, and each column's explicit collation OID.
-pub(crate) type KeptOfIndex = (Option<String>, Vec<Option<u32>>);
+pub(crate) type StoredIndexCollations = (Option<String>, Vec<Option<u32>>);
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the collation version and explicit column collations stored for an index.
-    pub(crate) fn collations_of_index(&self, oid: u32) -> KeptOfIndex {
-        let kept = self.comments.get(&Commented::OfIndex(oid).place());
+    pub(crate) fn collations_of_index(&self, oid: u32) -> StoredIndexCollations {
+        let kept = self.comments.get(&ObjectAddress::IndexCollations(oid).object_key());
         kept.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
     }
 }
 
 /// Returns the collation version for new keys of these columns, or `None` if they all sort by bytes.
-pub(crate) fn version_of(columns: &[IndexColumn]) -> Option<String> {
+pub(crate) fn collation_version_for(columns: &[IndexColumn]) -> Option<String> {
     let is_by_bytes = |part: &IndexColumn| part.ty.text_order().is_bytes();
     (!columns.iter().all(is_by_bytes)).then(|| ICU_VERSION.to_owned())
 }
 
 /// Whether a catalog row can be understood only by builds that support ICU collations.
-pub(crate) fn needs_rules(def: &SystemTable, row: &[Datum]) -> bool {
+pub(crate) fn needs_icu_support(def: &SystemTable, row: &[Datum]) -> bool {
     let orders = |column: &str| match row[def.column(column)] {
         Datum::Oid(0) => false,
         Datum::Oid(oid) => known::by_oid(oid).is_none_or(|known| known.locale.is_some()),
@@ -256,7 +259,7 @@ pub(crate) fn needs_rules(def: &SystemTable, row: &[Datum]) -> bool {
         oid if oid == system_tables::PG_TYPE.oid => orders("typcollation"),
         oid if oid == system_tables::PG_DESCRIPTION.oid || oid == system_tables::PG_SHDESCRIPTION.oid => {
             let number = |column: &str| row[def.column(column)].as_i64().unwrap_or_default();
-            is_kept((number("classoid") as u32, 0, number("objsubid") as i32))
+            is_stored_definition((number("classoid") as u32, 0, number("objsubid") as i32))
         }
         _ => false,
     }
@@ -264,8 +267,8 @@ pub(crate) fn needs_rules(def: &SystemTable, row: &[Datum]) -> bool {
 
 impl Catalog {
     /// Raises the volume format to exclude builds without ICU collations. Call it before the first use of such a collation.
-    pub(crate) async fn allow_languages(&self) -> SqlResult<()> {
-        if let Some(others) = self.others.get() {
+    pub(crate) async fn enable_icu_collations(&self) -> SqlResult<()> {
+        if let Some(others) = self.other_engines.get() {
             others.adopt_collations().await?;
         }
         let raised = space::raise_format(self.system.pool(), space::WITH_COLLATIONS).await;

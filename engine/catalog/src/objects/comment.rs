@@ -7,18 +7,18 @@ use super::collation::PG_COLLATION;
 use super::event_trigger::PG_EVENT_TRIGGER;
 use super::extended_statistics::PG_STATISTIC_EXT;
 use super::extension::PG_EXTENSION;
-use crate::model::CatalogView;
+use crate::model::CatalogSnapshot;
 use crate::system_tables;
 use crate::system_tables::SystemTable;
 
 /// The key of an object: system table OID, object OID, and sub-object number from 1, or 0 for the whole object.
-pub type Place = (u32, u32, i32);
+pub type ObjectKey = (u32, u32, i32);
 
 /// The comments by object key.
-pub(crate) type Comments = BTreeMap<Place, Arc<str>>;
+pub(crate) type Comments = BTreeMap<ObjectKey, Arc<str>>;
 
 /// The OID of a volume's initial database.
-pub(crate) const DATABASE: u32 = 5;
+pub(crate) const INITIAL_DATABASE_OID: u32 = 5;
 
 /// The OID of pg_language.
 const LANGUAGES: u32 = 2612;
@@ -26,7 +26,7 @@ const LANGUAGES: u32 = 2612;
 /// The address of a catalog object that can have a comment, an owner or privileges. Some variants address definitions that are
 /// stored like comments.
 #[derive(Debug, Clone, Copy)]
-pub enum Commented {
+pub enum ObjectAddress {
     /// A relation's OID and a column number, or 0 for the whole relation.
     Relation(u32, i32),
     Schema(u32),
@@ -46,63 +46,71 @@ pub enum Commented {
     LargeObject(u32),
     EventTrigger(u32),
     /// The stored definition of an event trigger.
-    KeptEventTrigger(u32),
+    EventTriggerDefinition(u32),
     /// The stored definition of a collation: its OID and that of its schema.
-    KeptCollation(u32, u32),
+    CollationDefinition(u32, u32),
     /// The stored locale of a database.
     Locale(u32),
     /// The stored collations of an index.
-    OfIndex(u32),
+    IndexCollations(u32),
     /// The enabled state of a foreign key for changes to one table: constraint OID and table OID.
-    KeyState(u32, u32),
+    ForeignKeyState(u32, u32),
     /// The enabled state of a trigger on one partition: trigger OID and partition OID.
     TriggerState(u32, u32),
 }
 
-impl Commented {
+impl ObjectAddress {
     /// Converts a key back to an address, for the kinds of objects that have an owner.
-    pub fn of_place((class, oid, part): Place) -> Option<Commented> {
+    pub fn from_object_key((class, oid, part): ObjectKey) -> Option<ObjectAddress> {
         let all = [
-            Commented::Relation(oid, part),
-            Commented::Schema(oid),
-            Commented::Type(oid),
-            Commented::Routine(oid),
-            Commented::Language(oid),
-            Commented::Database(oid),
-            Commented::Collation(oid),
+            ObjectAddress::Relation(oid, part),
+            ObjectAddress::Schema(oid),
+            ObjectAddress::Type(oid),
+            ObjectAddress::Routine(oid),
+            ObjectAddress::Language(oid),
+            ObjectAddress::Database(oid),
+            ObjectAddress::Collation(oid),
         ];
-        all.into_iter().find(|on| on.place() == (class, oid, part))
+        all.into_iter().find(|on| on.object_key() == (class, oid, part))
     }
 
-    pub fn place(self) -> Place {
+    pub fn object_key(self) -> ObjectKey {
         match self {
-            Commented::Relation(oid, column) => (system_tables::PG_CLASS.oid, oid, column),
-            Commented::Schema(oid) => (system_tables::PG_NAMESPACE.oid, oid, 0),
-            Commented::Type(oid) => (system_tables::PG_TYPE.oid, oid, 0),
-            Commented::Constraint(oid) => (system_tables::PG_CONSTRAINT.oid, oid, 0),
-            Commented::Routine(oid) => (system_tables::PG_PROC.oid, oid, 0),
-            Commented::Trigger(oid) => (system_tables::PG_TRIGGER.oid, oid, 0),
-            Commented::Role(oid) => (system_tables::PG_AUTHID.oid, oid, 0),
-            Commented::Policy(oid) => (system_tables::PG_POLICY.oid, oid, 0),
-            Commented::Language(oid) => (LANGUAGES, oid, 0),
-            Commented::Extension(oid, namespace) => (PG_EXTENSION, oid, namespace as i32),
-            Commented::Statistics(table, oid) => (PG_STATISTIC_EXT, table, oid as i32),
-            Commented::Database(oid) => (system_tables::PG_DATABASE.oid, oid, 0),
-            Commented::Collation(oid) => (PG_COLLATION, oid, 0),
-            Commented::LargeObject(oid) => (system_tables::PG_LARGEOBJECT.oid, oid, 0),
-            Commented::EventTrigger(oid) => (PG_EVENT_TRIGGER, oid, 0),
-            Commented::KeptEventTrigger(oid) => (PG_EVENT_TRIGGER, oid, Commented::KEPT_PART),
-            Commented::KeptCollation(oid, namespace) => (PG_COLLATION, oid, namespace as i32),
-            Commented::OfIndex(oid) => (system_tables::PG_INDEX.oid, oid, Commented::KEPT_PART),
-            Commented::KeyState(oid, table) => (system_tables::PG_CONSTRAINT.oid, oid, table as i32),
-            Commented::TriggerState(oid, table) => (system_tables::PG_TRIGGER.oid, oid, table as i32),
-            Commented::Locale(oid) => (system_tables::PG_DATABASE.oid, oid, Commented::KEPT_PART),
+            ObjectAddress::Relation(oid, column) => (system_tables::PG_CLASS.oid, oid, column),
+            ObjectAddress::Schema(oid) => (system_tables::PG_NAMESPACE.oid, oid, 0),
+            ObjectAddress::Type(oid) => (system_tables::PG_TYPE.oid, oid, 0),
+            ObjectAddress::Constraint(oid) => (system_tables::PG_CONSTRAINT.oid, oid, 0),
+            ObjectAddress::Routine(oid) => (system_tables::PG_PROC.oid, oid, 0),
+            ObjectAddress::Trigger(oid) => (system_tables::PG_TRIGGER.oid, oid, 0),
+            ObjectAddress::Role(oid) => (system_tables::PG_AUTHID.oid, oid, 0),
+            ObjectAddress::Policy(oid) => (system_tables::PG_POLICY.oid, oid, 0),
+            ObjectAddress::Language(oid) => (LANGUAGES, oid, 0),
+            ObjectAddress::Extension(oid, namespace) => (PG_EXTENSION, oid, namespace as i32),
+            ObjectAddress::Statistics(table, oid) => (PG_STATISTIC_EXT, table, oid as i32),
+            ObjectAddress::Database(oid) => (system_tables::PG_DATABASE.oid, oid, 0),
+            ObjectAddress::Collation(oid) => (PG_COLLATION, oid, 0),
+            ObjectAddress::LargeObject(oid) => (system_tables::PG_LARGEOBJECT.oid, oid, 0),
+            ObjectAddress::EventTrigger(oid) => (PG_EVENT_TRIGGER, oid, 0),
+            ObjectAddress::EventTriggerDefinition(oid) => {
+                (PG_EVENT_TRIGGER, oid, ObjectAddress::DEFINITION_SUBID)
+            }
+            ObjectAddress::CollationDefinition(oid, namespace) => (PG_COLLATION, oid, namespace as i32),
+            ObjectAddress::IndexCollations(oid) => {
+                (system_tables::PG_INDEX.oid, oid, ObjectAddress::DEFINITION_SUBID)
+            }
+            ObjectAddress::ForeignKeyState(oid, table) => {
+                (system_tables::PG_CONSTRAINT.oid, oid, table as i32)
+            }
+            ObjectAddress::TriggerState(oid, table) => (system_tables::PG_TRIGGER.oid, oid, table as i32),
+            ObjectAddress::Locale(oid) => {
+                (system_tables::PG_DATABASE.oid, oid, ObjectAddress::DEFINITION_SUBID)
+            }
         }
     }
 }
 
 /// Returns the system table that stores the comments for objects of this class.
-pub(crate) fn table_of(view: &CatalogView, class: u32) -> &'static SystemTable {
+pub(crate) fn description_table_for(view: &CatalogSnapshot, class: u32) -> &'static SystemTable {
     match view.has_several_databases() && is_shared(class) {
         true => &system_tables::PG_SHDESCRIPTION,
         false => &system_tables::PG_DESCRIPTION,
@@ -114,20 +122,20 @@ pub fn is_shared(class: u32) -> bool {
     class == system_tables::PG_AUTHID.oid || class == system_tables::PG_DATABASE.oid
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the comment stored under a key.
     #[must_use]
-    pub fn comment(&self, place: Place) -> Option<&Arc<str>> {
+    pub fn comment(&self, place: ObjectKey) -> Option<&Arc<str>> {
         self.comments.get(&place)
     }
 
     /// Returns all description entries with their keys.
-    pub fn comments(&self) -> impl Iterator<Item = (&Place, &Arc<str>)> {
+    pub fn comments(&self) -> impl Iterator<Item = (&ObjectKey, &Arc<str>)> {
         self.comments.iter()
     }
 
     /// Returns the description entries of all objects in the system table `class`.
-    pub(crate) fn comments_of(&self, class: u32) -> impl Iterator<Item = (&Place, &Arc<str>)> {
+    pub(crate) fn comments_in_class(&self, class: u32) -> impl Iterator<Item = (&ObjectKey, &Arc<str>)> {
         self.comments.range((class, 0, i32::MIN)..=(class, u32::MAX, i32::MAX))
     }
 
@@ -138,7 +146,7 @@ impl CatalogView {
     }
 
     /// Returns the sub-object numbers of an object that have comments.
-    pub(crate) fn comments_on(&self, class: u32, oid: u32) -> Vec<i32> {
+    pub(crate) fn commented_subids(&self, class: u32, oid: u32) -> Vec<i32> {
         let all = (class, oid, i32::MIN)..=(class, oid, i32::MAX);
         self.comments.range(all).map(|((.., part), _)| *part).collect()
     }

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use sextant_redo::PageId;
 use sextant_values::Datum;
 
-use super::comment::{Commented, DATABASE, is_shared};
-use crate::model::{CatalogView, Change};
+use super::comment::{INITIAL_DATABASE_OID, ObjectAddress, is_shared};
+use crate::model::{CatalogSnapshot, Change};
 use crate::privileges::acl::Acl;
 use crate::privileges::ownership::OwnershipChange;
 use crate::rows::Row;
@@ -45,7 +45,7 @@ pub(crate) enum DatabaseChange {
 }
 
 impl DatabaseInfo {
-    pub(crate) fn of_row(row: &SystemRow<'_>) -> DatabaseInfo {
+    pub(crate) fn from_row(row: &SystemRow<'_>) -> DatabaseInfo {
         DatabaseInfo {
             oid: row.oid("oid"),
             name: row.text("datname"),
@@ -87,7 +87,7 @@ impl Change {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Whether `pg_database` lists the databases, which it does once the volume has had more than one.
     #[must_use]
     pub fn has_several_databases(&self) -> bool {
@@ -118,13 +118,16 @@ impl CatalogView {
     }
 
     /// Returns the object address of this catalog's database, for looking up its owner and privileges.
-    pub fn this_database(&self) -> Commented {
-        Commented::Database(self.database)
+    pub fn this_database(&self) -> ObjectAddress {
+        ObjectAddress::Database(self.database)
     }
 
     /// Returns the OID of the database whose pg_class has the root page `root`.
     pub(crate) fn database_at(&self, root: PageId) -> u32 {
-        self.databases.values().find(|database| database.catalog == root).map_or(DATABASE, |found| found.oid)
+        self.databases
+            .values()
+            .find(|database| database.catalog == root)
+            .map_or(INITIAL_DATABASE_OID, |found| found.oid)
     }
 
     pub(crate) fn apply_to_databases(&mut self, change: &DatabaseChange) {
@@ -136,12 +139,12 @@ impl CatalogView {
     }
 
     /// Copies the shared objects, such as roles and databases, from another database's snapshot.
-    pub fn share(&mut self, other: &CatalogView) {
+    pub fn copy_shared_from(&mut self, other: &CatalogSnapshot) {
         self.roles = other.roles.clone();
         self.databases = other.databases.clone();
         self.comments.retain(|(class, ..), _| !is_shared(*class));
         let shared = other.comments.iter().filter(|((class, ..), _)| is_shared(*class));
         self.comments.extend(shared.map(|(place, text)| (*place, text.clone())));
-        Arc::make_mut(&mut self.ownership).share(&other.ownership);
+        Arc::make_mut(&mut self.ownership).copy_shared_from(&other.ownership);
     }
 }

@@ -34,7 +34,7 @@ pub struct DomainCheck {
 
 impl DomainInfo {
     /// Returns the SQL text of the default and the CHECK conditions.
-    pub fn texts(&self) -> impl Iterator<Item = &str> {
+    pub fn expression_texts(&self) -> impl Iterator<Item = &str> {
         self.default.as_deref().into_iter().chain(self.checks.iter().map(|check| check.condition.as_str()))
     }
 

@@ -3,8 +3,8 @@
 
 use serde_json::{from_str, json};
 
-use super::comment::{Commented, Place};
-use crate::model::CatalogView;
+use super::comment::{ObjectAddress, ObjectKey};
+use crate::model::CatalogSnapshot;
 
 /// The OID of pg_event_trigger.
 pub(crate) const PG_EVENT_TRIGGER: u32 = 3466;
@@ -25,8 +25,8 @@ pub struct EventTrigger {
 
 impl EventTrigger {
     /// Returns the address under which the definition is stored.
-    pub fn place(&self) -> Commented {
-        Commented::KeptEventTrigger(self.oid)
+    pub fn storage_address(&self) -> ObjectAddress {
+        ObjectAddress::EventTriggerDefinition(self.oid)
     }
 
     /// Serializes the definition as JSON for storage.
@@ -40,20 +40,22 @@ impl EventTrigger {
     }
 
     /// Whether the trigger applies to this event and command tag.
-    pub fn is_for(&self, event: &str, tag: &str) -> bool {
+    pub fn applies_to(&self, event: &str, tag: &str) -> bool {
         self.event == event && (self.tags.is_empty() || self.tags.iter().any(|one| one == tag))
     }
 }
 
 /// Whether a description entry stores an event trigger's definition rather than a comment on it.
-pub(crate) fn is_kept((class, _, part): Place) -> bool {
+pub(crate) fn is_event_trigger_definition((class, _, part): ObjectKey) -> bool {
     class == PG_EVENT_TRIGGER && part != 0
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns all event triggers in firing order, which is by name.
     pub fn event_triggers(&self) -> Vec<EventTrigger> {
-        let kept = self.comments_of(PG_EVENT_TRIGGER).filter(|(place, _)| is_kept(**place));
+        let kept = self
+            .comments_in_class(PG_EVENT_TRIGGER)
+            .filter(|(place, _)| is_event_trigger_definition(**place));
         let mut all: Vec<_> = kept.filter_map(|((_, oid, _), text)| EventTrigger::read(*oid, text)).collect();
         all.sort_by(|a, b| a.name.cmp(&b.name));
         all

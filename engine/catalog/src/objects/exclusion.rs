@@ -20,9 +20,9 @@ use sextant_tables::turn;
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, compare, key, sqlstate, text_of};
 
-use super::access_method::{AccessMethod, Entries};
+use super::access_method::{AccessMethod, IndexEntryKind};
 use super::index::{IndexColumn, IndexInfo};
-use crate::model::{CatalogView, TableInfo};
+use crate::model::{CatalogSnapshot, TableInfo};
 use crate::query_layer::RowExpr;
 use crate::stored;
 
@@ -57,7 +57,7 @@ impl Exclusion {
         operators: Vec<String>,
         written: Vec<usize>,
         columns: &[IndexColumn],
-        view: &Arc<CatalogView>,
+        view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<Exclusion> {
         let tests = operators.iter().zip(columns);
         let tests = tests
@@ -71,7 +71,7 @@ impl Exclusion {
         json!([self.method.name(), self.operators, self.written]).to_string()
     }
 
-    pub fn read(text: &str, columns: &[IndexColumn], view: &Arc<CatalogView>) -> SqlResult<Exclusion> {
+    pub fn read(text: &str, columns: &[IndexColumn], view: &Arc<CatalogSnapshot>) -> SqlResult<Exclusion> {
         let damaged = || SqlError::corrupt(format!("the exclusion constraint {text} cannot be read"));
         let (method, operators, written): (String, Vec<String>, Vec<usize>) =
             serde_json::from_str(text).map_err(|_| damaged())?;
@@ -126,7 +126,7 @@ struct Search<'a> {
 
 impl Search<'_> {
     /// Examines an existing row and returns whether it conflicts with the new one.
-    fn see(&mut self, id: RowId, there: &[Datum]) -> SqlResult<bool> {
+    fn examine_row(&mut self, id: RowId, there: &[Datum]) -> SqlResult<bool> {
         let Some(other) = values_of(self.index, there)? else { return Ok(false) };
         let excludes = self.of.excludes(self.values, &other);
         // With an operator such as <>, a row does not conflict with itself.
@@ -142,7 +142,7 @@ impl Search<'_> {
     }
 
     /// Examines the rows in a range of the index. With `neighbours`, stops at the first row that does not conflict.
-    async fn along(
+    async fn scan_index_range(
         &mut self,
         (lower, upper): (Bound<Vec<u8>>, Bound<Vec<u8>>),
         direction: Direction,
@@ -153,7 +153,7 @@ impl Search<'_> {
         let (mut entries, mut bytes) = (RowBatch::new(), Vec::new());
         while scan.next_batch(&table.store, &mut entries).await? {
             for (id, entry) in entries.iter() {
-                turn::give_way_often().await;
+                turn::yield_if_due_amortized().await;
                 if !table.store.get(self.newest, id, &mut bytes).await? {
                     continue;
                 }
@@ -163,7 +163,7 @@ impl Search<'_> {
                 if index.key(&row, &mut key)?.is_none() || key != entry {
                     continue;
                 }
-                let excludes = self.see(id, &row)?;
+                let excludes = self.examine_row(id, &row)?;
                 if neighbours && !excludes || self.found.has_own && self.found.other.is_some() {
                     return Ok(());
                 }
@@ -178,9 +178,9 @@ impl Search<'_> {
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {
             for (id, bytes) in batch.iter() {
-                turn::give_way_often().await;
+                turn::yield_if_due_amortized().await;
                 let row = stored::decode(table, id, bytes, |n| index.store.reads.contains(&n)).await?;
-                self.see(id, &row)?;
+                self.examine_row(id, &row)?;
             }
         }
         Ok(())
@@ -188,22 +188,22 @@ impl Search<'_> {
 }
 
 /// The index values of a checked row and the result of its conflict search.
-struct Looked {
+struct ConflictSearchResult {
     values: Vec<Datum>,
     found: Found,
 }
 
 /// Like [`look_once`], but first waits for any transaction that is updating or deleting the conflicting row.
-async fn look(
+async fn find_conflict(
     txn: &mut Transaction,
     (table, index): (&TableInfo, &IndexInfo),
     row: &[Datum],
     is_there: bool,
     is_alone: bool,
-) -> SqlResult<Option<Looked>> {
+) -> SqlResult<Option<ConflictSearchResult>> {
     loop {
         let mark = txn.locks_taken();
-        let looked = look_once(txn, (table, index), row, is_there, is_alone).await?;
+        let looked = find_conflict_once(txn, (table, index), row, is_there, is_alone).await?;
         let Some(Found { has_own: true, own, other: Some((other, _)) }) =
             looked.as_ref().map(|looked| &looked.found)
         else {
@@ -221,13 +221,13 @@ async fn look(
 
 /// Searches for rows that conflict with `row`. `is_there` means that the row is already stored, and `is_alone` that no other
 /// transaction can write to the table.
-async fn look_once(
+async fn find_conflict_once(
     txn: &mut Transaction,
     (table, index): (&TableInfo, &IndexInfo),
     row: &[Datum],
     is_there: bool,
     is_alone: bool,
-) -> SqlResult<Option<Looked>> {
+) -> SqlResult<Option<ConflictSearchResult>> {
     let Some(of) = index.exclusion.as_deref() else { return Ok(None) };
     let Some(values) = values_of(index, row)? else { return Ok(None) };
     if !is_alone {
@@ -258,7 +258,7 @@ async fn search(
     (row, values): (&[Datum], Vec<Datum>),
     is_there: bool,
     newest: &Snapshot,
-) -> SqlResult<Option<Looked>> {
+) -> SqlResult<Option<ConflictSearchResult>> {
     let (prefix, equal) = (of.prefix(index, &values), of.equal());
     let excludes_itself = of.excludes(&values, &values);
     let found = Found { has_own: !is_there, own: None, other: None };
@@ -272,26 +272,26 @@ async fn search(
         _ => false,
     };
     match () {
-        () if index.entries != Entries::Ordered => search.through_table().await?,
+        () if index.entries != IndexEntryKind::Ordered => search.through_table().await?,
         // Nothing overlaps an empty range.
         () if is_of_ranges && !excludes_itself => return Ok(None),
         () if is_of_ranges => {
             let mut own = Vec::new();
             index.key(row, &mut own)?;
             let behind = (Bound::Included(own.clone()), among(&prefix));
-            search.along(behind, Direction::Forward, true).await?;
+            search.scan_index_range(behind, Direction::Forward, true).await?;
             let before = (among(&prefix), Bound::Excluded(own));
-            search.along(before, Direction::Backward, true).await?;
+            search.scan_index_range(before, Direction::Backward, true).await?;
         }
-        () => search.along((among(&prefix), among(&prefix)), Direction::Forward, false).await?,
+        () => search.scan_index_range((among(&prefix), among(&prefix)), Direction::Forward, false).await?,
     }
     let found = search.found;
-    Ok(Some(Looked { values, found }))
+    Ok(Some(ConflictSearchResult { values, found }))
 }
 
 /// Fails with 23P01 if a row that was just written conflicts with another. `is_alone` means that no other transaction can write to
 /// the table.
-pub async fn must_exclude(
+pub async fn check_exclusion(
     txn: &mut Transaction,
     table: &TableInfo,
     index: &IndexInfo,
@@ -299,7 +299,7 @@ pub async fn must_exclude(
     is_alone: bool,
 ) -> SqlResult<()> {
     let (Some(looked), Some(of)) =
-        (look(txn, (table, index), row, true, is_alone).await?, index.exclusion.as_deref())
+        (find_conflict(txn, (table, index), row, true, is_alone).await?, index.exclusion.as_deref())
     else {
         return Ok(());
     };
@@ -312,24 +312,28 @@ pub async fn must_exclude(
 
 /// Returns a row that conflicts with one about to be written. The lock taken keeps other transactions from writing a conflicting
 /// row until this one ends.
-pub(crate) async fn excluding(
+pub(crate) async fn find_exclusion_conflict(
     txn: &mut Transaction,
     table: &TableInfo,
     index: &IndexInfo,
     row: &[Datum],
 ) -> SqlResult<Option<RowId>> {
-    let looked = look(txn, (table, index), row, false, false).await?;
+    let looked = find_conflict(txn, (table, index), row, false, false).await?;
     Ok(looked.and_then(|looked| looked.found.other).map(|(id, _)| id))
 }
 
 /// Validates an exclusion constraint for all rows of a table. No other transaction may write to the table meanwhile.
-pub async fn must_exclude_all(txn: &mut Transaction, table: &TableInfo, index: &IndexInfo) -> SqlResult<()> {
+pub async fn validate_exclusion(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    index: &IndexInfo,
+) -> SqlResult<()> {
     let mut scan = TableScan::new(txn.newest());
     let mut batch = RowBatch::new();
     while scan.next_batch(&table.store, &mut batch).await? {
         for (id, bytes) in batch.iter() {
             let row = stored::decode(table, id, bytes, |n| index.store.reads.contains(&n)).await?;
-            let asked = must_exclude(txn, table, index, &row, true).await;
+            let asked = check_exclusion(txn, table, index, &row, true).await;
             asked.map_err(|error| match &error.detail {
                 Some(detail) if error.sqlstate == sqlstate::EXCLUSION_VIOLATION => {
                     let message = format!("could not create exclusion constraint \"{}\"", index.name);

@@ -6,15 +6,15 @@ use std::sync::Arc;
 
 use serde_json::{from_str, json};
 
-use super::comment::Commented;
-use crate::model::{CatalogView, TableInfo};
+use super::comment::ObjectAddress;
+use crate::model::{CatalogSnapshot, TableInfo};
 
 /// The OID of pg_statistic_ext.
 pub const PG_STATISTIC_EXT: u32 = 3381;
 
 /// The definition of an extended statistics object.
 #[derive(Debug, Clone)]
-pub struct Statistics {
+pub struct ExtendedStatistics {
     pub oid: u32,
     pub table: Arc<TableInfo>,
     pub namespace: u32,
@@ -27,10 +27,10 @@ pub struct Statistics {
     pub expressions: Vec<String>,
 }
 
-impl Statistics {
+impl ExtendedStatistics {
     /// Returns the address under which the definition is stored.
-    pub fn place(&self) -> Commented {
-        Commented::Statistics(self.table.oid, self.oid)
+    pub fn storage_address(&self) -> ObjectAddress {
+        ObjectAddress::Statistics(self.table.oid, self.oid)
     }
 
     /// Serializes the definition as JSON for storage.
@@ -38,10 +38,10 @@ impl Statistics {
         json!([self.namespace, self.name, self.kinds, self.columns, self.expressions]).to_string()
     }
 
-    fn read(table: &Arc<TableInfo>, oid: u32, text: &str) -> Option<Statistics> {
+    fn read(table: &Arc<TableInfo>, oid: u32, text: &str) -> Option<ExtendedStatistics> {
         let (namespace, name, kinds, columns, expressions): (u32, String, String, Vec<i16>, Vec<String>) =
             from_str(text).ok()?;
-        Some(Statistics { oid, table: table.clone(), namespace, name, kinds, columns, expressions })
+        Some(ExtendedStatistics { oid, table: table.clone(), namespace, name, kinds, columns, expressions })
     }
 
     /// Whether all its columns still exist. Dropping a column implicitly drops the statistics object.
@@ -54,13 +54,14 @@ impl Statistics {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns all extended statistics objects, oldest first.
-    pub fn statistics(&self) -> Vec<Statistics> {
+    pub fn statistics(&self) -> Vec<ExtendedStatistics> {
         let of = self.comments().filter(|((class, ..), _)| *class == PG_STATISTIC_EXT);
-        let read =
-            of.filter_map(|((_, table, oid), text)| Statistics::read(self.table(*table)?, *oid as u32, text));
-        let mut all: Vec<Statistics> = read.filter(Statistics::is_whole).collect();
+        let read = of.filter_map(|((_, table, oid), text)| {
+            ExtendedStatistics::read(self.table(*table)?, *oid as u32, text)
+        });
+        let mut all: Vec<ExtendedStatistics> = read.filter(ExtendedStatistics::is_whole).collect();
         all.sort_by_key(|one| one.oid);
         all
     }

@@ -1,9 +1,9 @@
 //! Extensions. The features of the supported PostgreSQL extensions are built in, and work with or without CREATE EXTENSION. A
 //! created extension is recorded as its comment in `pg_description`, with the OID of its schema as `objsubid`.
 
-use super::comment::Commented;
+use super::comment::ObjectAddress;
 use crate::PG_CATALOG;
-use crate::model::CatalogView;
+use crate::model::CatalogSnapshot;
 
 /// The OID of pg_extension.
 pub const PG_EXTENSION: u32 = 3079;
@@ -16,16 +16,16 @@ pub struct Extension {
     pub name: &'static str,
     pub version: &'static str,
     /// The extension's default comment.
-    pub about: &'static str,
+    pub description: &'static str,
 }
 
 const fn extension(n: u32, name: &'static str, version: &'static str, about: &'static str) -> Extension {
-    Extension { oid: sextant_values::types::ROW_OF - 100 + n, name, version, about }
+    Extension { oid: sextant_values::types::ROW_OF - 100 + n, name, version, description: about }
 }
 
 /// The plpgsql extension, which is always installed and has PostgreSQL's OID.
 pub const PLPGSQL: Extension =
-    Extension { oid: 13_576, name: "plpgsql", version: "1.0", about: "PL/pgSQL procedural language" };
+    Extension { oid: 13_576, name: "plpgsql", version: "1.0", description: "PL/pgSQL procedural language" };
 
 /// All available extensions, with their versions in PostgreSQL 15.
 pub static EXTENSIONS: &[Extension] = &[
@@ -54,13 +54,13 @@ impl Extension {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the OID of an extension's schema, or `None` if the extension is not installed.
     pub fn extension_schema(&self, extension: &Extension) -> Option<u32> {
         if extension.oid == PLPGSQL.oid {
             return Some(PG_CATALOG);
         }
-        self.comments_on(PG_EXTENSION, extension.oid).first().map(|namespace| *namespace as u32)
+        self.commented_subids(PG_EXTENSION, extension.oid).first().map(|namespace| *namespace as u32)
     }
 
     /// Whether the named extension is installed.
@@ -69,8 +69,8 @@ impl CatalogView {
     }
 
     /// Returns the object address of an extension installed with CREATE EXTENSION.
-    pub fn extension_made(&self, extension: &Extension) -> Option<Commented> {
+    pub fn installed_extension_address(&self, extension: &Extension) -> Option<ObjectAddress> {
         let namespace = self.extension_schema(extension).filter(|_| extension.oid != PLPGSQL.oid)?;
-        Some(Commented::Extension(extension.oid, namespace))
+        Some(ObjectAddress::Extension(extension.oid, namespace))
     }
 }

@@ -7,8 +7,8 @@
 use sextant_tables::txn::Transaction;
 use sextant_values::SqlResult;
 
-use super::comment::{Commented, Place};
-use crate::model::{CatalogView, ForeignKeyInfo};
+use super::comment::{ObjectAddress, ObjectKey};
+use crate::model::{CatalogSnapshot, ForeignKeyInfo};
 use crate::{Catalog, TriggerInfo, system_tables};
 
 /// The `tgenabled` letter of the default state, enabled.
@@ -25,57 +25,58 @@ pub fn fires(state: &str, is_replica: bool) -> bool {
 }
 
 /// Whether a description entry stores the enabled state of a trigger or foreign key rather than a comment.
-pub fn is_state((class, _, part): Place) -> bool {
+pub fn is_enabled_state_entry((class, _, part): ObjectKey) -> bool {
     part != 0 && (class == system_tables::PG_CONSTRAINT.oid || class == system_tables::PG_TRIGGER.oid)
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the enabled state of a foreign key for changes to `table`, which is its referencing or referenced table.
-    pub fn key_state(&self, key: &ForeignKeyInfo, table: u32) -> &str {
-        self.comment(Commented::KeyState(key.oid, table).place()).map_or(ENABLED, |state| state)
+    pub fn foreign_key_state(&self, key: &ForeignKeyInfo, table: u32) -> &str {
+        self.comment(ObjectAddress::ForeignKeyState(key.oid, table).object_key())
+            .map_or(ENABLED, |state| state)
     }
 
     /// Returns the enabled state of a trigger on its own table or on one of that table's partitions.
     pub fn trigger_state<'a>(&'a self, trigger: &'a TriggerInfo, table: u32) -> &'a str {
-        self.comment(Commented::TriggerState(trigger.oid, table).place())
+        self.comment(ObjectAddress::TriggerState(trigger.oid, table).object_key())
             .map_or(&trigger.state, |state| state)
     }
 
     /// Returns the address and table OID of every stored enabled state.
-    fn states(&self) -> impl Iterator<Item = (Commented, u32)> {
-        let of = |class: u32, on: fn(u32, u32) -> Commented| {
-            let kept = self.comments_of(class).filter(|(place, _)| is_state(**place));
+    fn states(&self) -> impl Iterator<Item = (ObjectAddress, u32)> {
+        let of = |class: u32, on: fn(u32, u32) -> ObjectAddress| {
+            let kept = self.comments_in_class(class).filter(|(place, _)| is_enabled_state_entry(**place));
             kept.map(move |((_, oid, table), _)| (on(*oid, *table as u32), *table as u32))
         };
-        of(system_tables::PG_CONSTRAINT.oid, Commented::KeyState)
-            .chain(of(system_tables::PG_TRIGGER.oid, Commented::TriggerState))
+        of(system_tables::PG_CONSTRAINT.oid, ObjectAddress::ForeignKeyState)
+            .chain(of(system_tables::PG_TRIGGER.oid, ObjectAddress::TriggerState))
     }
 
     /// Returns the highest OID in any stored enabled state. Earlier versions leave these entries behind on DROP, and a new object
     /// must not inherit one.
-    pub(crate) fn last_oid_of_states(&self) -> u32 {
-        self.states().map(|(on, table)| on.place().1.max(table)).max().unwrap_or(0)
+    pub(crate) fn max_oid_in_enabled_states(&self) -> u32 {
+        self.states().map(|(on, table)| on.object_key().1.max(table)).max().unwrap_or(0)
     }
 }
 
 impl Catalog {
     /// Stores an enabled state, or removes the entry if the state equals `default`.
-    pub async fn set_state(
+    pub async fn set_enabled_state(
         &self,
         txn: &mut Transaction,
-        on: Commented,
+        on: ObjectAddress,
         state: &str,
         default: &str,
     ) -> SqlResult<()> {
         let new = (state != default).then_some(state);
-        if self.view(Some(txn)).comment(on.place()).map(|old| &**old) == new {
+        if self.view(Some(txn)).comment(on.object_key()).map(|old| &**old) == new {
             return Ok(());
         }
         self.comment(txn, on, new).await
     }
 
     /// Removes the stored enabled states of a table that is being dropped.
-    pub(crate) async fn drop_states(&self, txn: &mut Transaction, table: u32) -> SqlResult<()> {
+    pub(crate) async fn drop_enabled_states(&self, txn: &mut Transaction, table: u32) -> SqlResult<()> {
         let own: Vec<_> = self.view(Some(txn)).states().filter(|(_, of)| *of == table).collect();
         for (on, _) in own {
             self.comment(txn, on, None).await?;

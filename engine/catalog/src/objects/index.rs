@@ -13,11 +13,11 @@ use sextant_values::inverted::InvertedClass;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Collation, Datum, SqlResult, SqlType, key};
 
-use super::access_method::{AccessMethod, Entries};
+use super::access_method::{AccessMethod, IndexEntryKind};
 use super::exclusion::Exclusion;
 use super::{collation, inverted};
-use crate::model::{CatalogView, ColumnInfo, ConstraintTiming, TableInfo};
-use crate::{Formula, quoted};
+use crate::model::{CatalogSnapshot, ColumnInfo, ConstraintTiming, TableInfo};
+use crate::{IndexExpr, quoted};
 
 /// The source of an index column's values.
 #[derive(Debug, Clone)]
@@ -25,7 +25,7 @@ pub enum KeySource {
     /// A zero-based table column.
     Column(usize),
     /// An expression over the row.
-    Expr(Arc<Formula>),
+    Expr(Arc<IndexExpr>),
 }
 
 /// A key column of an index.
@@ -53,7 +53,7 @@ pub struct IndexInfo {
     pub table: u32,
     pub method: AccessMethod,
     /// The kind of entries stored for each row. GIN indexes created by older builds have none.
-    pub entries: Entries,
+    pub entries: IndexEntryKind,
     /// Whether keys must be unique. NULLs are distinct unless `nulls_equal` is set.
     pub unique: bool,
     /// Whether the index is NULLS NOT DISTINCT.
@@ -77,7 +77,7 @@ pub struct IndexInfo {
     /// The zero-based INCLUDE columns. They have no effect, because index scans always fetch the row.
     pub include: Vec<usize>,
     /// The predicate of a partial index. Only rows that satisfy it are indexed.
-    pub predicate: Option<Arc<Formula>>,
+    pub predicate: Option<Arc<IndexExpr>>,
     /// The table columns that the keys and the predicate read.
     pub inputs: Vec<usize>,
     /// The storage that holds the index entries.
@@ -123,7 +123,7 @@ impl IndexColumn {
 
     /// Returns the key expression, or `None` for a plain column.
     #[must_use]
-    pub fn formula(&self) -> Option<&Arc<Formula>> {
+    pub fn formula(&self) -> Option<&Arc<IndexExpr>> {
         match &self.source {
             KeySource::Column(_) => None,
             KeySource::Expr(formula) => Some(formula),
@@ -148,8 +148,8 @@ impl IndexColumn {
 
 /// Returns the table columns that an index's keys and predicate read.
 #[must_use]
-pub(crate) fn inputs(columns: &[IndexColumn], predicate: Option<&Formula>) -> Vec<usize> {
-    let of_predicate = predicate.map_or(&[][..], Formula::inputs);
+pub(crate) fn inputs(columns: &[IndexColumn], predicate: Option<&IndexExpr>) -> Vec<usize> {
+    let of_predicate = predicate.map_or(&[][..], IndexExpr::inputs);
     let all = columns.iter().flat_map(IndexColumn::inputs).chain(of_predicate);
     let mut inputs = Vec::new();
     all.for_each(|n| {
@@ -164,7 +164,7 @@ impl IndexInfo {
     /// Appends a row's index key to `out`. Returns `None` if the row is not indexed, and otherwise whether a NULL exempts it from
     /// unique checks.
     pub fn key(&self, row: &[Datum], out: &mut Vec<u8>) -> SqlResult<Option<bool>> {
-        if self.entries != Entries::Ordered {
+        if self.entries != IndexEntryKind::Ordered {
             return Ok(None);
         }
         let has_null = key_of_row(&self.columns, self.predicate.as_deref(), row, out)?;
@@ -175,7 +175,7 @@ impl IndexInfo {
     /// its entries sort differently.
     #[must_use]
     pub fn is_read(&self) -> bool {
-        self.valid && self.entries == Entries::Ordered && !self.has_other_rules()
+        self.valid && self.entries == IndexEntryKind::Ordered && !self.has_other_rules()
     }
 
     /// Whether the index was built with a collation version other than this build's.
@@ -206,7 +206,7 @@ impl IndexInfo {
     }
 
     /// Returns the SQL text of the key expressions and the predicate.
-    pub fn texts(&self) -> impl Iterator<Item = &str> {
+    pub fn expression_texts(&self) -> impl Iterator<Item = &str> {
         let of_columns = self.columns.iter().filter_map(IndexColumn::formula);
         of_columns.chain(&self.predicate).map(|formula| formula.text())
     }
@@ -236,11 +236,12 @@ impl IndexInfo {
         &self,
         table: &str,
         columns: &[ColumnInfo],
-        view: &Arc<CatalogView>,
+        view: &Arc<CatalogSnapshot>,
         text: &dyn Fn(&str) -> SqlResult<String>,
     ) -> SqlResult<Arc<IndexInfo>> {
-        let again =
-            |formula: &Formula| Formula::of_text(&text(formula.text())?, table, columns, view).map(Arc::new);
+        let again = |formula: &IndexExpr| {
+            IndexExpr::from_text(&text(formula.text())?, table, columns, view).map(Arc::new)
+        };
         let mut new = self.clone();
         for part in &mut new.columns {
             let was = part.ty;
@@ -277,7 +278,7 @@ impl IndexInfo {
         let version = if root == self.store.tree.root {
             self.version.clone()
         } else {
-            collation::version_of(&self.columns)
+            collation::collation_version_for(&self.columns)
         };
         Arc::new(IndexInfo { store, version, ..self.clone() })
     }
@@ -285,7 +286,7 @@ impl IndexInfo {
 
 fn key_of_row(
     columns: &[IndexColumn],
-    predicate: Option<&Formula>,
+    predicate: Option<&IndexExpr>,
     row: &[Datum],
     out: &mut Vec<u8>,
 ) -> SqlResult<Option<bool>> {
@@ -317,9 +318,9 @@ type OneKeyOf = Arc<dyn Fn(&[u8]) -> Option<IndexKey> + Send + Sync>;
 pub(crate) fn store(
     oid: u32,
     root: PageId,
-    (entries, unique, nulls_equal): (Entries, bool, bool),
+    (entries, unique, nulls_equal): (IndexEntryKind, bool, bool),
     parts: &[IndexColumn],
-    predicate: Option<&Arc<Formula>>,
+    predicate: Option<&Arc<IndexExpr>>,
     columns: &[ColumnInfo],
 ) -> Index {
     let plain: Option<Vec<usize>> = parts.iter().map(IndexColumn::column).collect();
@@ -328,13 +329,13 @@ pub(crate) fn store(
         _ => of_expressions(parts.to_vec(), predicate.cloned(), columns),
     };
     let key_of = match entries {
-        Entries::None => KeyOf::One(Arc::new(|_| None)),
-        Entries::Inverted => inverted::keys_of(parts.to_vec(), predicate.cloned(), columns),
-        Entries::Ordered if nulls_equal => {
+        IndexEntryKind::None => KeyOf::One(Arc::new(|_| None)),
+        IndexEntryKind::Inverted => inverted::keys_of(parts.to_vec(), predicate.cloned(), columns),
+        IndexEntryKind::Ordered if nulls_equal => {
             let key_of = key_of();
             KeyOf::One(Arc::new(move |row| key_of(row).map(|key| IndexKey { distinct: true, ..key })))
         }
-        Entries::Ordered => KeyOf::One(key_of()),
+        IndexEntryKind::Ordered => KeyOf::One(key_of()),
     };
     let reads = inputs(parts, predicate.map(|formula| &**formula)).into_iter().collect();
     Index { oid, tree: Tree { root }, unique, key_of, reads }
@@ -358,7 +359,7 @@ fn of_columns(parts: Vec<IndexColumn>, plain: Vec<usize>, columns: &[ColumnInfo]
 /// statement that wrote it failed.
 fn of_expressions(
     parts: Vec<IndexColumn>,
-    predicate: Option<Arc<Formula>>,
+    predicate: Option<Arc<IndexExpr>>,
     columns: &[ColumnInfo],
 ) -> OneKeyOf {
     let layout = TableInfo::layout_of(columns);

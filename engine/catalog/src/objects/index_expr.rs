@@ -5,43 +5,43 @@ use std::sync::Arc;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use crate::query_layer::{BoundRowExpr, RowExpr};
-use crate::{CatalogView, ColumnInfo, stored_expr};
+use crate::{CatalogSnapshot, ColumnInfo, stored_expr};
 
 /// A bound expression over the columns of one table. Its value depends on the row alone.
 #[derive(Debug)]
-pub struct Formula {
+pub struct IndexExpr {
     text: String,
     /// The bound expression, or the reason why the stored text could not be bound.
     expr: SqlResult<Box<dyn RowExpr>>,
     ty: SqlType,
     inputs: Vec<usize>,
-    shown: String,
+    display_text: String,
 }
 
-impl Formula {
+impl IndexExpr {
     /// Binds stored text over the columns of `table`. The expression may use the types and routines of `view`, but no relation.
-    pub fn of_text(
+    pub fn from_text(
         text: &str,
         table: &str,
         columns: &[ColumnInfo],
-        view: &Arc<CatalogView>,
-    ) -> SqlResult<Formula> {
-        let BoundRowExpr { expr, ty, inputs, shown } =
+        view: &Arc<CatalogSnapshot>,
+    ) -> SqlResult<IndexExpr> {
+        let BoundRowExpr { expr, ty, inputs, display_text: shown } =
             view.query_layer()?.bind_row_expr(text, table, columns, view)?;
-        Ok(Formula { text: text.to_owned(), expr: Ok(expr), ty, inputs, shown })
+        Ok(IndexExpr { text: text.to_owned(), expr: Ok(expr), ty, inputs, display_text: shown })
     }
 
     /// Creates the placeholder for a stored expression that could not be bound. It lists the columns named in the text as inputs,
     /// and evaluating it fails.
-    pub fn broken(text: &str, columns: &[ColumnInfo], failure: SqlError) -> Formula {
+    pub fn broken(text: &str, columns: &[ColumnInfo], failure: SqlError) -> IndexExpr {
         let named = stored_expr::column_names(text);
         let inputs = (0..columns.len()).filter(|n| named.contains(&columns[*n].name)).collect();
-        Formula {
+        IndexExpr {
             text: text.to_owned(),
             expr: Err(failure),
             ty: SqlType::TEXT,
             inputs,
-            shown: format!("({text})"),
+            display_text: format!("({text})"),
         }
     }
 
@@ -66,7 +66,7 @@ impl Formula {
     /// Returns the expression as error messages print it in a key.
     #[must_use]
     pub fn shown(&self) -> &str {
-        &self.shown
+        &self.display_text
     }
 
     /// Returns the bound expression, or `None` if the stored text could not be bound.

@@ -14,13 +14,13 @@ use sextant_values::inverted::InvertedClass;
 use sextant_values::{Datum, SqlResult};
 use sextant_volume::BoxFuture;
 
-use super::access_method::{AccessMethod, Entries};
+use super::access_method::{AccessMethod, IndexEntryKind};
 use super::index::{IndexColumn, IndexInfo, inputs};
 use crate::model::{ColumnInfo, TableInfo};
-use crate::{Catalog, Formula};
+use crate::{Catalog, IndexExpr};
 
 /// The GIN key of rows with a value that is too long for key extraction.
-pub const TOO_LONG: [u8; 9] = [255, 0, 0, 0, 0, 0, 0, 0, 0];
+pub const OVERSIZED_VALUE_KEY: [u8; 9] = [255, 0, 0, 0, 0, 0, 0, 0, 0];
 
 /// The number of keys buffered before they are inserted into the index.
 const HELD_MAX: usize = 50_000;
@@ -33,7 +33,7 @@ const IS_WHOLE: i16 = 16;
 
 /// Returns the GIN key for an element's hash in the zero-based index column.
 pub fn inverted_key(column: usize, hash: u64) -> Vec<u8> {
-    let mut key = Vec::with_capacity(TOO_LONG.len() + 8);
+    let mut key = Vec::with_capacity(OVERSIZED_VALUE_KEY.len() + 8);
     key.push(column as u8);
     key.extend_from_slice(&hash.to_be_bytes());
     key
@@ -41,14 +41,18 @@ pub fn inverted_key(column: usize, hash: u64) -> Vec<u8> {
 
 /// Returns the GIN flags of an index column for `pg_index.indoption`.
 pub(crate) fn option(index: &IndexInfo, part: &IndexColumn) -> i64 {
-    let has_entries = if index.entries == Entries::Inverted { HAS_ENTRIES } else { 0 };
+    let has_entries = if index.entries == IndexEntryKind::Inverted { HAS_ENTRIES } else { 0 };
     let of_paths = if part.class == Some(InvertedClass::Paths) { OF_PATHS } else { 0 };
     let is_whole = if index.method == AccessMethod::Gin && part.class.is_none() { IS_WHOLE } else { 0 };
     i64::from(has_entries | of_paths | is_whole)
 }
 
 /// Decodes the GIN flags in `indoption`. Sets each column's operator class and returns the kind of entries that the index has.
-pub(crate) fn read_options(method: AccessMethod, options: &[i16], parts: &mut [IndexColumn]) -> Entries {
+pub(crate) fn read_options(
+    method: AccessMethod,
+    options: &[i16],
+    parts: &mut [IndexColumn],
+) -> IndexEntryKind {
     if method != AccessMethod::Gin {
         return method.entries();
     }
@@ -62,11 +66,19 @@ pub(crate) fn read_options(method: AccessMethod, options: &[i16], parts: &mut [I
             _ => of_type.or(of_string),
         };
     }
-    if options.iter().all(|option| option & HAS_ENTRIES != 0) { Entries::Inverted } else { Entries::None }
+    if options.iter().all(|option| option & HAS_ENTRIES != 0) {
+        IndexEntryKind::Inverted
+    } else {
+        IndexEntryKind::None
+    }
 }
 
 /// Returns the GIN keys of a row, sorted and without duplicates.
-fn keys_of_row(parts: &[IndexColumn], predicate: Option<&Formula>, row: &[Datum]) -> SqlResult<Vec<Vec<u8>>> {
+fn keys_of_row(
+    parts: &[IndexColumn],
+    predicate: Option<&IndexExpr>,
+    row: &[Datum],
+) -> SqlResult<Vec<Vec<u8>>> {
     if let Some(predicate) = predicate
         && !predicate.value(row)?.is_true()
     {
@@ -90,14 +102,14 @@ fn keys_of_row(parts: &[IndexColumn], predicate: Option<&Formula>, row: &[Datum]
 /// statement that wrote it failed.
 pub(crate) fn keys_of(
     parts: Vec<IndexColumn>,
-    predicate: Option<Arc<Formula>>,
+    predicate: Option<Arc<IndexExpr>>,
     columns: &[ColumnInfo],
 ) -> KeyOf {
     let layout = TableInfo::layout_of(columns);
     let inputs = inputs(&parts, predicate.as_deref());
     let wanted: Vec<bool> = (0..columns.len()).map(|n| inputs.contains(&n)).collect();
     KeyOf::Several(Arc::new(move |bytes| {
-        let Some(bytes) = bytes else { return vec![TOO_LONG.to_vec()] };
+        let Some(bytes) = bytes else { return vec![OVERSIZED_VALUE_KEY.to_vec()] };
         let mut row = Vec::with_capacity(wanted.len());
         match layout.decode_into(bytes, &wanted, &mut row) {
             Ok(()) => keys_of_row(&parts, predicate.as_deref(), &row).unwrap_or_default(),
@@ -118,29 +130,29 @@ impl IndexInfo {
     /// Whether this is a valid GIN index that queries can use.
     #[must_use]
     pub fn is_inverted(&self) -> bool {
-        self.valid && self.entries == Entries::Inverted
+        self.valid && self.entries == IndexEntryKind::Inverted
     }
 
     /// Returns a row's GIN keys, sorted and without duplicates. Other kinds of index have none.
     pub fn inverted_keys(&self, table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<Vec<u8>>> {
-        if self.entries != Entries::Inverted {
+        if self.entries != IndexEntryKind::Inverted {
             return Ok(Vec::new());
         }
         // Apply the same length limit as for stored rows.
         if self.store.reads.iter().any(|n| table.layout.is_longer(*n, &row[*n], MAX_KEY_SOURCE)) {
-            return Ok(vec![TOO_LONG.to_vec()]);
+            return Ok(vec![OVERSIZED_VALUE_KEY.to_vec()]);
         }
         keys_of_row(&self.columns, self.predicate.as_deref(), row)
     }
 }
 
-fn kept(table: &TableInfo) -> impl Iterator<Item = &Arc<IndexInfo>> {
-    table.indexes.iter().filter(|index| index.ready && index.entries == Entries::Inverted)
+fn maintained_gin_indexes(table: &TableInfo) -> impl Iterator<Item = &Arc<IndexInfo>> {
+    table.indexes.iter().filter(|index| index.ready && index.entries == IndexEntryKind::Inverted)
 }
 
 /// Whether a table has GIN indexes that writers must maintain.
-pub(crate) fn has(table: &TableInfo) -> bool {
-    kept(table).next().is_some()
+pub(crate) fn has_gin_indexes(table: &TableInfo) -> bool {
+    maintained_gin_indexes(table).next().is_some()
 }
 
 /// Adds newly inserted rows to the table's GIN indexes.
@@ -150,7 +162,7 @@ pub(crate) fn insert<'a>(
     rows: Vec<(RowId, &'a [Datum])>,
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
-        for index in kept(table) {
+        for index in maintained_gin_indexes(table) {
             let mut keys = Vec::new();
             for (id, row) in &rows {
                 keys.extend(index.inverted_keys(table, row)?.into_iter().map(|key| (*id, key)));
@@ -172,7 +184,7 @@ pub(crate) fn update<'a>(
     (old, new): (&'a [Datum], &'a [Datum]),
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
-        for index in kept(table).filter(|index| !index.same_inputs(old, new)) {
+        for index in maintained_gin_indexes(table).filter(|index| !index.same_inputs(old, new)) {
             let (mut gone, keys) = (index.inverted_keys(table, old)?, index.inverted_keys(table, new)?);
             let (stay, added): (Vec<_>, Vec<_>) =
                 keys.into_iter().partition(|key| gone.binary_search(key).is_ok());
@@ -189,9 +201,13 @@ pub(crate) fn update<'a>(
 impl Catalog {
     /// Returns the kind of entries for a new index with this method and these columns. For GIN, first raises the volume format to
     /// exclude builds that would not maintain the index.
-    pub(crate) async fn entries_of(&self, method: AccessMethod, of: &[IndexColumn]) -> SqlResult<Entries> {
+    pub(crate) async fn prepare_entry_kind(
+        &self,
+        method: AccessMethod,
+        of: &[IndexColumn],
+    ) -> SqlResult<IndexEntryKind> {
         let entries = method.entries();
-        if entries == Entries::Inverted {
+        if entries == IndexEntryKind::Inverted {
             let is_of_words = |part: &IndexColumn| {
                 matches!(part.class, Some(InvertedClass::Lexemes | InvertedClass::Trigrams))
             };

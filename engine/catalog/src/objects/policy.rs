@@ -8,9 +8,9 @@ use std::sync::Arc;
 use sextant_parser::ast;
 use sextant_values::{Datum, SqlError, SqlResult};
 
-use super::comment::Commented;
+use super::comment::ObjectAddress;
 use super::view::{ViewDefinition, ViewInfo};
-use crate::model::{CatalogView, TableInfo};
+use crate::model::{CatalogSnapshot, TableInfo};
 use crate::rows::Row;
 use crate::system_tables;
 use crate::system_tables::SystemRow;
@@ -98,7 +98,7 @@ pub fn condition(table: u32, definition: ViewDefinition) -> PolicyCondition {
 }
 
 /// Parses the text in a `pg_policy` condition column. Returns `None` if it is not a stored condition.
-pub fn shown_condition(table: u32, stored: &str) -> Option<PolicyCondition> {
+pub fn parse_policy_condition(table: u32, stored: &str) -> Option<PolicyCondition> {
     let definition = stored.starts_with('[').then(|| ViewDefinition::read(stored))?;
     definition.condition().is_ok().then(|| condition(table, definition))
 }
@@ -138,7 +138,7 @@ impl PolicyInfo {
     }
 
     /// Decodes a row written by [`PolicyInfo::row`].
-    pub(crate) fn of_row(row: &SystemRow<'_>) -> PolicyInfo {
+    pub(crate) fn from_row(row: &SystemRow<'_>) -> PolicyInfo {
         let table = row.oid("polrelid");
         let read = |column: &str| {
             row.get(column).as_str().map(|stored| condition(table, ViewDefinition::read(stored)))
@@ -166,7 +166,7 @@ impl PolicyInfo {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the policies on a table, sorted by name.
     #[must_use]
     pub fn policies_on(&self, table: u32) -> &[Arc<PolicyInfo>] {
@@ -190,19 +190,19 @@ impl CatalogView {
     }
 
     /// Describes a policy for messages, as in `policy p on table t`.
-    pub fn policy_shown(&self, policy: &PolicyInfo) -> String {
+    pub fn describe_policy(&self, policy: &PolicyInfo) -> String {
         let table = self.table(policy.table).map_or("", |table| &table.name);
         format!("policy {} on table {table}", policy.name)
     }
 
     /// Returns `None` if row-level security does not apply to this role on this table. Otherwise returns whether the role owns the
     /// table.
-    pub fn is_secured(&self, table: &TableInfo, role: u32) -> Option<bool> {
+    pub fn row_security_applies(&self, table: &TableInfo, role: u32) -> Option<bool> {
         let passes = || self.is_superuser(role) || self.role(role).is_some_and(|role| role.bypass_rls);
         if !table.security.enabled || passes() {
             return None;
         }
-        let owns = self.owns(role, Commented::Relation(table.oid, 0));
+        let owns = self.owns(role, ObjectAddress::Relation(table.oid, 0));
         (!owns || table.security.forced).then_some(owns)
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_values::functions::Volatility;
 use sextant_values::{RowField, RowShape, SqlType, oids};
 
-use crate::{AggregateInfo, CacheSlot, CastInfo, CatalogView, OperatorInfo, RuleInfo};
+use crate::{AggregateInfo, CacheSlot, CastInfo, CatalogSnapshot, OperatorInfo, RuleInfo};
 
 /// The language of a routine's body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,7 +51,7 @@ impl Language {
 
 /// The mode of a routine parameter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Way {
+pub enum ParameterMode {
     In,
     Out,
     /// An INOUT parameter.
@@ -61,30 +61,35 @@ pub enum Way {
     Table,
 }
 
-const WAYS: [(Way, &str); 5] =
-    [(Way::In, "i"), (Way::Out, "o"), (Way::Both, "b"), (Way::Variadic, "v"), (Way::Table, "t")];
+const WAYS: [(ParameterMode, &str); 5] = [
+    (ParameterMode::In, "i"),
+    (ParameterMode::Out, "o"),
+    (ParameterMode::Both, "b"),
+    (ParameterMode::Variadic, "v"),
+    (ParameterMode::Table, "t"),
+];
 
-impl Way {
+impl ParameterMode {
     /// Returns the letter stored in `proargmodes`.
     #[must_use]
     pub fn letter(self) -> &'static str {
         WAYS.iter().find(|(way, _)| *way == self).map_or("i", |(_, letter)| letter)
     }
 
-    pub fn of_letter(letter: &str) -> Option<Way> {
+    pub fn of_letter(letter: &str) -> Option<ParameterMode> {
         WAYS.iter().find(|(_, known)| *known == letter).map(|(way, _)| *way)
     }
 
     /// Whether the caller passes a value for the parameter.
     #[must_use]
     pub fn is_input(self) -> bool {
-        matches!(self, Way::In | Way::Both | Way::Variadic)
+        matches!(self, ParameterMode::In | ParameterMode::Both | ParameterMode::Variadic)
     }
 
     /// Whether the parameter is part of the result.
     #[must_use]
     pub fn is_output(self) -> bool {
-        matches!(self, Way::Out | Way::Both | Way::Table)
+        matches!(self, ParameterMode::Out | ParameterMode::Both | ParameterMode::Table)
     }
 }
 
@@ -101,7 +106,7 @@ pub struct DeclaredType {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Parameter {
     pub name: Option<String>,
-    pub way: Way,
+    pub way: ParameterMode,
     /// The declared type.
     pub of: DeclaredType,
     /// The default value as SQL text.
@@ -110,7 +115,7 @@ pub struct Parameter {
 
 /// The implementation of a routine.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Body {
+pub enum RoutineBody {
     /// Source text that is parsed at the first call.
     Text(String),
     /// A SQL-standard body that was parsed at creation, stored as SQL text that names relations, types and functions by OID. The
@@ -152,7 +157,7 @@ pub struct RoutineInfo {
     pub rows: f32,
     /// The SET clauses, as `name=value` strings.
     pub settings: Vec<String>,
-    pub body: Body,
+    pub body: RoutineBody,
     /// The cached, parsed form of the body.
     pub program: CacheSlot,
 }
@@ -182,14 +187,14 @@ impl RoutineInfo {
     /// Whether the routine has a VARIADIC parameter.
     #[must_use]
     pub fn is_variadic(&self) -> bool {
-        self.parameters.iter().any(|parameter| parameter.way == Way::Variadic)
+        self.parameters.iter().any(|parameter| parameter.way == ParameterMode::Variadic)
     }
 
     /// Returns the aggregate definition, if the routine is an aggregate.
     #[must_use]
     pub fn aggregate(&self) -> Option<&AggregateInfo> {
         match &self.body {
-            Body::Aggregate(of) => Some(of),
+            RoutineBody::Aggregate(of) => Some(of),
             _ => None,
         }
     }
@@ -198,7 +203,7 @@ impl RoutineInfo {
     #[must_use]
     pub fn operator(&self) -> Option<&OperatorInfo> {
         match &self.body {
-            Body::Operator(of) => Some(of),
+            RoutineBody::Operator(of) => Some(of),
             _ => None,
         }
     }
@@ -207,7 +212,7 @@ impl RoutineInfo {
     #[must_use]
     pub fn cast(&self) -> Option<&CastInfo> {
         match &self.body {
-            Body::Cast(of) => Some(of),
+            RoutineBody::Cast(of) => Some(of),
             _ => None,
         }
     }
@@ -216,7 +221,7 @@ impl RoutineInfo {
     #[must_use]
     pub fn rule(&self) -> Option<&RuleInfo> {
         match &self.body {
-            Body::Rule(of) => Some(of),
+            RoutineBody::Rule(of) => Some(of),
             _ => None,
         }
     }
@@ -224,17 +229,17 @@ impl RoutineInfo {
     /// Whether statements can call the routine by name, which excludes operators, casts and rules.
     #[must_use]
     pub fn is_called(&self) -> bool {
-        !matches!(self.body, Body::Operator(_) | Body::Cast(_) | Body::Rule(_))
+        !matches!(self.body, RoutineBody::Operator(_) | RoutineBody::Cast(_) | RoutineBody::Rule(_))
     }
 
     /// Returns the `prokind` letter. Beyond PostgreSQL's letters, `o` is an operator, `c` a cast and `r` a rule.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match &self.body {
-            Body::Aggregate(_) => "a",
-            Body::Operator(_) => "o",
-            Body::Cast(_) => "c",
-            Body::Rule(_) => "r",
+            RoutineBody::Aggregate(_) => "a",
+            RoutineBody::Operator(_) => "o",
+            RoutineBody::Cast(_) => "c",
+            RoutineBody::Rule(_) => "r",
             _ if self.is_procedure => "p",
             _ => "f",
         }
@@ -272,24 +277,24 @@ impl RoutineInfo {
             let element = declared.ty.element().map_or(0, |element| element.oid);
             declared.oid == oid || declared.ty.oid == oid || element == oid
         };
-        let mut states = self.aggregate().into_iter().flat_map(AggregateInfo::steps);
+        let mut states = self.aggregate().into_iter().flat_map(AggregateInfo::modes);
         of(self.result)
             || self.parameters.iter().any(|parameter| of(parameter.of))
             || states.any(|steps| of(steps.state))
     }
 
     /// Returns the SQL text of all the routine's stored expressions and statements.
-    pub fn texts(&self) -> impl Iterator<Item = &str> {
+    pub fn expression_texts(&self) -> impl Iterator<Item = &str> {
         let defaults = self.parameters.iter().filter_map(|parameter| parameter.default.as_deref());
         let statements = match &self.body {
-            Body::Statements(statements, _) => &statements[..],
-            Body::Operator(of) => std::slice::from_ref(&of.call),
-            Body::Cast(of) => of.call.as_slice(),
-            Body::Rule(of) => &of.actions[..],
-            Body::Text(_) | Body::Aggregate(_) => &[],
+            RoutineBody::Statements(statements, _) => &statements[..],
+            RoutineBody::Operator(of) => std::slice::from_ref(&of.call),
+            RoutineBody::Cast(of) => of.call.as_slice(),
+            RoutineBody::Rule(of) => &of.actions[..],
+            RoutineBody::Text(_) | RoutineBody::Aggregate(_) => &[],
         };
         let condition = self.rule().and_then(|of| of.condition.as_deref());
-        let of_aggregate = self.aggregate().into_iter().flat_map(AggregateInfo::texts);
+        let of_aggregate = self.aggregate().into_iter().flat_map(AggregateInfo::expression_texts);
         defaults.chain(statements.iter().map(String::as_str)).chain(condition).chain(of_aggregate)
     }
 
@@ -309,7 +314,7 @@ impl RoutineInfo {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     #[must_use]
     pub fn routine(&self, oid: u32) -> Option<&Arc<RoutineInfo>> {
         self.routines.get(&oid)

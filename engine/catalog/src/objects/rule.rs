@@ -7,7 +7,7 @@ use serde_json::json;
 use sextant_values::SqlType;
 
 use crate::stored_expr::{from_stored, to_stored};
-use crate::{CatalogView, Events, Relation, RoutineInfo};
+use crate::{CatalogSnapshot, Relation, RoutineInfo, TriggerEventSet};
 
 /// The prefix of a rule's routine name. The relation's OID and the rule's name follow it.
 const RULE: &str = "rule ";
@@ -18,7 +18,7 @@ pub struct RuleInfo {
     /// The OID of the table or view.
     pub relation: u32,
     /// The command that the rule applies to: INSERT, UPDATE or DELETE.
-    pub event: Events,
+    pub event: TriggerEventSet,
     /// Whether the actions replace the original statement (DO INSTEAD).
     pub instead: bool,
     /// The WHERE condition, as SQL text that may refer to `old` and `new`.
@@ -46,7 +46,7 @@ impl RuleInfo {
             serde_json::from_str(text).ok()?;
         let actions = actions.iter().map(|text| from_stored(text)).collect();
         let condition = condition.as_deref().map(from_stored);
-        Some(RuleInfo { relation, event: Events(event), instead, condition, actions, state, known })
+        Some(RuleInfo { relation, event: TriggerEventSet(event), instead, condition, actions, state, known })
     }
 
     /// Returns the name of the routine that stores a rule.
@@ -59,14 +59,14 @@ impl RuleInfo {
     #[must_use]
     pub fn letter(&self) -> &'static str {
         match self.event {
-            Events::UPDATE => "2",
-            Events::INSERT => "3",
+            TriggerEventSet::UPDATE => "2",
+            TriggerEventSet::INSERT => "3",
             _ => "4",
         }
     }
 
     /// Returns the relation's columns that the rule can refer to: the name in the rule's text, the position and the type.
-    pub fn columns(&self, view: &CatalogView) -> Vec<(String, usize, SqlType)> {
+    pub fn columns(&self, view: &CatalogSnapshot) -> Vec<(String, usize, SqlType)> {
         let columns = match view.relation(self.relation) {
             Some(Relation::Table(table)) => &table.columns[..],
             Some(Relation::View(view)) => &view.columns[..],
@@ -87,7 +87,7 @@ impl RoutineInfo {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Whether the database has any rewrite rules.
     pub fn has_rules(&self) -> bool {
         !self.rules.is_empty()

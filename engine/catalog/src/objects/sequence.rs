@@ -64,7 +64,7 @@ impl Sequences {
 
     /// Returns the encoded next value of the sequence with this key, if it is cached. Unlike the stored value, it does not skip
     /// reserved but unused values.
-    pub(crate) fn left_of(&self, key: &[u8]) -> Option<Vec<u8>> {
+    pub(crate) fn cached_next_value(&self, key: &[u8]) -> Option<Vec<u8>> {
         let file = u32::from_be_bytes(key.try_into().ok()?);
         self.positions.lock().get(&file).map(|position| encode(position.next))
     }
@@ -76,7 +76,7 @@ impl Sequences {
 
     /// Discards the cached positions, so that they are read again. A replica needs this, because the writer advances the
     /// sequences.
-    pub fn forget(&self) {
+    pub fn clear_cache(&self) {
         self.positions.lock().clear();
     }
 
@@ -144,7 +144,7 @@ impl Sequences {
     }
 
     /// Loads a sequence's position from its tree. Values reserved before the engine last started count as used.
-    pub async fn find_position(&self, sequence: &SequenceInfo) -> SqlResult<()> {
+    pub async fn load_position(&self, sequence: &SequenceInfo) -> SqlResult<()> {
         let key = sequence.file.to_be_bytes();
         let step = || self.tree.lookup(&self.pool, &key, |found| found.map(decode).transpose())?;
         let found = self.pool.run(step).await.map_err(TxnError::from)?;

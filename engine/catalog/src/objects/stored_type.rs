@@ -16,7 +16,7 @@ const MARKED: [(SqlType, SqlType); 5] = [
 ];
 
 /// Returns the type to store in the catalog for `ty`.
-pub(crate) fn to_kept(ty: SqlType) -> SqlType {
+pub(crate) fn to_stored_type(ty: SqlType) -> SqlType {
     let of = ty.element().unwrap_or(ty).oid;
     let Some((marked, kept)) = MARKED.iter().find(|(marked, _)| marked.oid == of) else { return ty };
     let kept = if ty.is_array() { kept.array().unwrap_or(*kept) } else { *kept };
@@ -24,7 +24,7 @@ pub(crate) fn to_kept(ty: SqlType) -> SqlType {
 }
 
 /// Returns the real type for a type stored in the catalog.
-pub fn from_kept(ty: SqlType) -> SqlType {
+pub fn from_stored_type(ty: SqlType) -> SqlType {
     let of = ty.element().unwrap_or(ty).oid;
     let is_it = |(marked, kept): &&(SqlType, SqlType)| marked.oid as i32 == ty.typmod && kept.oid == of;
     match (MARKED.iter().find(is_it), ty.is_array()) {
@@ -44,9 +44,9 @@ mod tests {
     fn types_come_back() {
         let marked = MARKED.iter().flat_map(|(ty, _)| [*ty, ty.array().unwrap()]);
         for ty in marked.chain([SqlType::INT8, SqlType::TEXT, SqlType::VARCHAR.with_length(9)]) {
-            assert_eq!(from_kept(to_kept(ty)), ty);
+            assert_eq!(from_stored_type(to_stored_type(ty)), ty);
         }
-        assert_eq!(to_kept(SqlType::PG_LSN).oid, oids::INT8);
-        assert_eq!(to_kept(SqlType::REFCURSOR.array().unwrap()).oid, SqlType::TEXT_ARRAY.oid);
+        assert_eq!(to_stored_type(SqlType::PG_LSN).oid, oids::INT8);
+        assert_eq!(to_stored_type(SqlType::REFCURSOR.array().unwrap()).oid, SqlType::TEXT_ARRAY.oid);
     }
 }

@@ -8,8 +8,8 @@ use std::sync::{Arc, OnceLock};
 use bytes::BytesMut;
 use sextant_values::{Datum, Formatting, SqlType, decode_text, encode_text};
 
-use super::comment::{Commented, Place};
-use crate::model::{CatalogView, Relation, TableInfo};
+use super::comment::{ObjectAddress, ObjectKey};
+use crate::model::{CatalogSnapshot, Relation, TableInfo};
 
 /// The reserved number used in place of a statistics object's OID.
 const PART: u32 = u32::MAX;
@@ -73,31 +73,31 @@ impl ColumnStatistics {
 
 /// The stored form: rows, ids, time, automatic flag, and each column as [position, type, NULL fraction, width, distinct,
 /// correlation, common values, their frequencies, histogram].
-type KeptTable = (f64, u64, i64, bool, Vec<KeptColumn>);
+type StoredTableStatistics = (f64, u64, i64, bool, Vec<StoredColumnStatistics>);
 
-type KeptColumn = (usize, u32, f32, f32, f64, f32, Vec<String>, Vec<f32>, Vec<String>);
+type StoredColumnStatistics = (usize, u32, f32, f32, f64, f32, Vec<String>, Vec<f32>, Vec<String>);
 
 /// The stored text of a table's statistics, which is parsed on first use.
 #[derive(Debug)]
-pub struct KeptStatistics {
+pub struct StoredStatistics {
     text: Arc<str>,
     read: OnceLock<Option<TableStatistics>>,
 }
 
-impl KeptStatistics {
-    pub fn new(text: Arc<str>) -> Arc<KeptStatistics> {
-        Arc::new(KeptStatistics { text, read: OnceLock::new() })
+impl StoredStatistics {
+    pub fn new(text: Arc<str>) -> Arc<StoredStatistics> {
+        Arc::new(StoredStatistics { text, read: OnceLock::new() })
     }
 }
 
 /// Returns the address under which a table's statistics are stored.
-pub fn place_of(table: u32) -> Commented {
-    Commented::Statistics(table, PART)
+pub fn statistics_address(table: u32) -> ObjectAddress {
+    ObjectAddress::Statistics(table, PART)
 }
 
 /// Returns the table's OID if the key is that of a table's statistics.
-fn table_at(place: Place) -> Option<u32> {
-    (place_of(place.1).place() == place).then_some(place.1)
+fn table_at(place: ObjectKey) -> Option<u32> {
+    (statistics_address(place.1).object_key() == place).then_some(place.1)
 }
 
 impl TableStatistics {
@@ -116,15 +116,15 @@ impl TableStatistics {
             (of.column, of.ty.oid, nulls, width, of.distinct, correlation, values, shares, histogram)
         };
         let columns = self.columns.iter().map(column).collect();
-        let kept: KeptTable = (self.rows, self.ids, self.at, self.by_itself, columns);
+        let kept: StoredTableStatistics = (self.rows, self.ids, self.at, self.by_itself, columns);
         // Serializing numbers and strings cannot fail.
         serde_json::to_string(&kept).unwrap_or_default()
     }
 
     /// Parses stored statistics, skipping columns whose type has changed since.
     fn read(text: &str, table: &TableInfo) -> Option<TableStatistics> {
-        let (rows, ids, at, by_itself, columns): KeptTable = serde_json::from_str(text).ok()?;
-        let column = |of: KeptColumn| {
+        let (rows, ids, at, by_itself, columns): StoredTableStatistics = serde_json::from_str(text).ok()?;
+        let column = |of: StoredColumnStatistics| {
             let (column, ty, nulls, width, distinct, correlation, values, shares, histogram) = of;
             let ty = table.columns.get(column).map(|column| column.ty).filter(|now| now.oid == ty)?;
             let value = |text: &String| decode_text(text, ty, &Formatting::default()).ok();
@@ -176,12 +176,12 @@ impl TableInfo {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Updates a table's cached statistics, if `place` is the key of a table's statistics.
-    pub(crate) fn put_statistics(&mut self, place: Place, text: Option<&Arc<str>>) {
+    pub(crate) fn put_statistics(&mut self, place: ObjectKey, text: Option<&Arc<str>>) {
         let Some(oid) = table_at(place) else { return };
         if let Some(Relation::Table(table)) = self.relation_mut(oid) {
-            Arc::make_mut(table).statistics = text.map(|text| KeptStatistics::new(text.clone()));
+            Arc::make_mut(table).statistics = text.map(|text| StoredStatistics::new(text.clone()));
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::{CatalogView, ConstraintTiming};
+use crate::{CatalogSnapshot, ConstraintTiming};
 
 /// The definition of a trigger on a table or view.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,11 +15,11 @@ pub struct TriggerInfo {
     /// The OID of the trigger function.
     pub routine: u32,
     /// Whether the trigger fires BEFORE, AFTER or INSTEAD OF the event.
-    pub time: Firing,
+    pub time: TriggerFiringTime,
     /// Whether the trigger is FOR EACH ROW.
     pub each_row: bool,
     /// The commands that fire the trigger.
-    pub events: Events,
+    pub events: TriggerEventSet,
     /// The zero-based columns of UPDATE OF. An empty list means any column.
     pub columns: Vec<usize>,
     /// The arguments passed to the trigger function.
@@ -38,7 +38,7 @@ pub struct TriggerInfo {
 
 /// The time at which a trigger fires, relative to its event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Firing {
+pub enum TriggerFiringTime {
     Before,
     After,
     Instead,
@@ -46,17 +46,17 @@ pub enum Firing {
 
 /// A set of INSERT, DELETE, UPDATE and TRUNCATE events, using the bits of `tgtype`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Events(pub i16);
+pub struct TriggerEventSet(pub i16);
 
-impl Events {
-    pub const INSERT: Events = Events(4);
-    pub const DELETE: Events = Events(8);
-    pub const UPDATE: Events = Events(16);
-    pub const TRUNCATE: Events = Events(32);
+impl TriggerEventSet {
+    pub const INSERT: TriggerEventSet = TriggerEventSet(4);
+    pub const DELETE: TriggerEventSet = TriggerEventSet(8);
+    pub const UPDATE: TriggerEventSet = TriggerEventSet(16);
+    pub const TRUNCATE: TriggerEventSet = TriggerEventSet(32);
 
     /// Whether the set contains the event `one`.
     #[must_use]
-    pub fn has(self, one: Events) -> bool {
+    pub fn has(self, one: TriggerEventSet) -> bool {
         self.0 & one.0 != 0
     }
 
@@ -64,9 +64,9 @@ impl Events {
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
-            Events::INSERT => "INSERT",
-            Events::DELETE => "DELETE",
-            Events::UPDATE => "UPDATE",
+            TriggerEventSet::INSERT => "INSERT",
+            TriggerEventSet::DELETE => "DELETE",
+            TriggerEventSet::UPDATE => "UPDATE",
             _ => "TRUNCATE",
         }
     }
@@ -81,20 +81,20 @@ impl TriggerInfo {
     #[must_use]
     pub fn kind(&self) -> i16 {
         let time = match self.time {
-            Firing::Before => BEFORE,
-            Firing::After => 0,
-            Firing::Instead => INSTEAD,
+            TriggerFiringTime::Before => BEFORE,
+            TriggerFiringTime::After => 0,
+            TriggerFiringTime::Instead => INSTEAD,
         };
         self.events.0 | time | if self.each_row { ROW } else { 0 }
     }
 
-    pub(crate) fn of_kind(kind: i16) -> (Firing, bool, Events) {
+    pub(crate) fn decode_tgtype(kind: i16) -> (TriggerFiringTime, bool, TriggerEventSet) {
         let time = match kind & (BEFORE | INSTEAD) {
-            0 => Firing::After,
-            BEFORE => Firing::Before,
-            _ => Firing::Instead,
+            0 => TriggerFiringTime::After,
+            BEFORE => TriggerFiringTime::Before,
+            _ => TriggerFiringTime::Instead,
         };
-        (time, kind & ROW != 0, Events(kind & (4 | 8 | 16 | 32)))
+        (time, kind & ROW != 0, TriggerEventSet(kind & (4 | 8 | 16 | 32)))
     }
 
     /// Returns whether the trigger can be deferred. A trigger that is not a constraint trigger fires at the end of the statement.
@@ -105,7 +105,7 @@ impl TriggerInfo {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns a relation's triggers in firing order, which is by name.
     #[must_use]
     pub fn triggers_on(&self, relation: u32) -> &[Arc<TriggerInfo>] {

@@ -6,7 +6,7 @@ use sextant_values::types::ROW_OF;
 use sextant_values::{EnumType, RowField, RowShape, SqlType};
 
 use super::domain::DomainInfo;
-use crate::model::{CatalogView, ColumnInfo};
+use crate::model::{CatalogSnapshot, ColumnInfo};
 use crate::quoted;
 
 /// The definition of a user-defined type.
@@ -31,17 +31,17 @@ pub enum TypeKind {
 }
 
 /// Whether a column's type is or contains a relation's row type whose fields are not resolved yet.
-pub(crate) fn lacks_fields(column: &ColumnInfo) -> bool {
+pub(crate) fn has_unresolved_row_type(column: &ColumnInfo) -> bool {
     match &column.declared {
         None => !column.dropped && column.ty.element().unwrap_or(column.ty).is_composite(),
         Some(info) => match &info.kind {
-            TypeKind::Composite(fields) => fields.iter().any(lacks_fields),
+            TypeKind::Composite(fields) => fields.iter().any(has_unresolved_row_type),
             _ => false,
         },
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns a relation's row type, described as a composite type.
     pub fn row_type(&self, relation: u32) -> Option<Arc<TypeInfo>> {
         let of = self.relation(relation).filter(|of| of.has_rows())?;
@@ -52,13 +52,13 @@ impl CatalogView {
             namespace,
             schema: self.namespace_name(namespace).unwrap_or_default().to_owned(),
             name: name.to_owned(),
-            kind: TypeKind::Composite(fields.map(|column| self.with_fields(column)).collect()),
+            kind: TypeKind::Composite(fields.map(|column| self.resolve_row_fields(column)).collect()),
         }))
     }
 
     /// Returns the column with the fields of all its row types resolved.
-    pub(crate) fn with_fields(&self, column: ColumnInfo) -> ColumnInfo {
-        if !lacks_fields(&column) {
+    pub(crate) fn resolve_row_fields(&self, column: ColumnInfo) -> ColumnInfo {
+        if !has_unresolved_row_type(&column) {
             return column;
         }
         let declared = match &column.declared {
@@ -68,7 +68,7 @@ impl CatalogView {
             }
             Some(info) => {
                 let TypeKind::Composite(fields) = &info.kind else { return column };
-                let fields = fields.iter().cloned().map(|field| self.with_fields(field)).collect();
+                let fields = fields.iter().cloned().map(|field| self.resolve_row_fields(field)).collect();
                 Some(Arc::new(TypeInfo { kind: TypeKind::Composite(fields), ..(**info).clone() }))
             }
         };
@@ -108,17 +108,17 @@ impl TypeInfo {
     }
 
     /// Collects the enum and row types needed to decode this type's values, including those of its fields.
-    pub fn collect(&self, enums: &mut Vec<Arc<EnumType>>, rows: &mut Vec<Arc<RowShape>>) {
+    pub fn collect_decoding_types(&self, enums: &mut Vec<Arc<EnumType>>, rows: &mut Vec<Arc<RowShape>>) {
         enums.extend(self.enum_type().cloned());
         rows.extend(self.row_shape());
         match &self.kind {
             TypeKind::Composite(fields) => {
                 let declared = fields.iter().filter_map(|field| field.declared.as_ref());
-                declared.for_each(|declared| declared.collect(enums, rows));
+                declared.for_each(|declared| declared.collect_decoding_types(enums, rows));
             }
             TypeKind::Domain(domain) => {
                 if let Some(below) = domain.below.as_ref().filter(|below| below.row_shape().is_some()) {
-                    below.collect(enums, rows);
+                    below.collect_decoding_types(enums, rows);
                 }
             }
             TypeKind::Enum(_) => {}
@@ -154,7 +154,7 @@ impl TypeInfo {
     }
 
     /// Returns a copy in which a domain's base type is replaced by the definition that `now` returns.
-    pub fn current(&self, now: &dyn Fn(u32) -> Option<Arc<TypeInfo>>) -> TypeInfo {
+    pub fn with_current_base(&self, now: &dyn Fn(u32) -> Option<Arc<TypeInfo>>) -> TypeInfo {
         let mut info = self.clone();
         if let TypeKind::Domain(domain) = &mut info.kind
             && let Some(below) = domain.below.as_ref().and_then(|below| now(below.oid))

@@ -86,7 +86,7 @@ impl ViewInfo {
 
 /// The object that a name in a view's query resolved to when the view was created.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Meant {
+pub struct ViewReference {
     /// The name as written in the query, including the schema if it was specified.
     pub written: String,
     /// The OID of the relation or type.
@@ -103,7 +103,7 @@ pub struct ViewDefinition {
     text: String,
     /// The parsed query, or the parse error. Only statements that use the view report that error.
     query: SqlResult<ast::Query>,
-    meant: Vec<Meant>,
+    references: Vec<ViewReference>,
 }
 
 /// The stored form of a [`Meant`].
@@ -111,7 +111,7 @@ type Stored = (String, u32, Vec<String>, Vec<usize>);
 
 impl ViewDefinition {
     /// Creates a definition from a parsed query, discarding its source positions.
-    pub fn new(query: &ast::Query, meant: Vec<Meant>) -> SqlResult<ViewDefinition> {
+    pub fn new(query: &ast::Query, meant: Vec<ViewReference>) -> SqlResult<ViewDefinition> {
         let text = query.to_string();
         let again = stored_expr::query(&text)?;
         if again != *query {
@@ -119,13 +119,13 @@ impl ViewDefinition {
                 "the text of a view's query does not parse back to the same query",
             ));
         }
-        Ok(ViewDefinition { text, query: Ok(again), meant })
+        Ok(ViewDefinition { text, query: Ok(again), references: meant })
     }
 
     /// Serializes the definition for `pg_rewrite.ev_action`.
     pub fn stored(&self) -> String {
-        let one = |m: &Meant| (m.written.clone(), m.oid, m.columns.clone(), m.used.clone());
-        let meant: Vec<Stored> = self.meant.iter().map(one).collect();
+        let one = |m: &ViewReference| (m.written.clone(), m.oid, m.columns.clone(), m.used.clone());
+        let meant: Vec<Stored> = self.references.iter().map(one).collect();
         // A query that could not be parsed is written back unchanged.
         let text = if self.query.is_ok() { stored_expr::to_stored(&self.text) } else { self.text.clone() };
         serde_json::json!([text, meant]).to_string()
@@ -137,7 +137,7 @@ impl ViewDefinition {
             Ok(parts) => parts,
             Err(error) => {
                 let query = Err(SqlError::corrupt(format!("a view's definition cannot be read: {error}")));
-                return ViewDefinition { text: stored.to_owned(), query, meant: Vec::new() };
+                return ViewDefinition { text: stored.to_owned(), query, references: Vec::new() };
             }
         };
         // Normalize the stored names: their quoting depended on the keywords of that version, and older versions did not truncate
@@ -158,11 +158,11 @@ impl ViewDefinition {
             for name in &mut columns {
                 name.truncate(truncate_identifier(name).len());
             }
-            Meant { written: requoted(written, !columns.is_empty()), oid, columns, used }
+            ViewReference { written: requoted(written, !columns.is_empty()), oid, columns, used }
         };
         let query = stored_expr::query_from_stored(&stored);
         let text = query.as_ref().map_or(stored, ToString::to_string);
-        ViewDefinition { text, query, meant: meant.into_iter().map(one).collect() }
+        ViewDefinition { text, query, references: meant.into_iter().map(one).collect() }
     }
 
     /// Returns the query text, with the object names as they were at creation.
@@ -181,14 +181,14 @@ impl ViewDefinition {
 
     /// Returns the objects that the query depends on.
     #[must_use]
-    pub fn meant(&self) -> &[Meant] {
-        &self.meant
+    pub fn meant(&self) -> &[ViewReference] {
+        &self.references
     }
 
     /// Whether the query depends on the relation `oid`, or on the given zero-based column of it.
     #[must_use]
     pub fn looks_at(&self, oid: u32, column: Option<usize>) -> bool {
-        let concerns = |m: &Meant| m.oid == oid && column.is_none_or(|n| m.used.contains(&n));
-        self.meant.iter().any(concerns)
+        let concerns = |m: &ViewReference| m.oid == oid && column.is_none_or(|n| m.used.contains(&n));
+        self.references.iter().any(concerns)
     }
 }

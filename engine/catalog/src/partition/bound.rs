@@ -9,7 +9,7 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, UserTypes, row, sqlstate};
 
-use super::{Limit, PartitionBound, PartitionOf};
+use super::{PartitionBound, PartitionOf, RangeLimit};
 
 /// A stored bound that could not be read.
 #[derive(Debug, Clone, PartialEq)]
@@ -46,11 +46,11 @@ pub(crate) fn encode(of: &PartitionOf) -> String {
             json!({ "in": values.iter().map(|datum| value(datum, of.types[0])).collect::<Vec<_>>() })
         }
         PartitionBound::Range(from, to) => {
-            let mut limits = |limits: &[Limit]| -> Vec<Value> {
-                let limit = |(limit, ty): (&Limit, &SqlType)| match limit {
-                    Limit::Least => "min".into(),
-                    Limit::Greatest => "max".into(),
-                    Limit::At(datum) => value(datum, *ty),
+            let mut limits = |limits: &[RangeLimit]| -> Vec<Value> {
+                let limit = |(limit, ty): (&RangeLimit, &SqlType)| match limit {
+                    RangeLimit::Least => "min".into(),
+                    RangeLimit::Greatest => "max".into(),
+                    RangeLimit::At(datum) => value(datum, *ty),
                 };
                 limits.iter().zip(&of.types).map(limit).collect()
             };
@@ -86,14 +86,14 @@ pub(crate) fn decode(text: &str, types: &[SqlType], user_types: &UserTypes) -> S
         return Ok(PartitionBound::In(values.iter().map(|one| value(one, ty)).collect::<SqlResult<_>>()?));
     }
     if let Some(from) = list("from") {
-        let mut limits = |all: &[Value]| -> SqlResult<Vec<Limit>> {
+        let mut limits = |all: &[Value]| -> SqlResult<Vec<RangeLimit>> {
             if all.len() != types.len() {
                 return Err(damaged());
             }
             let limit = |(one, ty): (&Value, &SqlType)| match one.as_str() {
-                Some("min") => Ok(Limit::Least),
-                Some("max") => Ok(Limit::Greatest),
-                _ => value(one, *ty).map(Limit::At),
+                Some("min") => Ok(RangeLimit::Least),
+                Some("max") => Ok(RangeLimit::Greatest),
+                _ => value(one, *ty).map(RangeLimit::At),
             };
             all.iter().zip(types).map(limit).collect()
         };
@@ -117,8 +117,8 @@ mod tests {
     #[test]
     fn fixed_width_values_stand_where_earlier_releases_do_not_look() {
         let types = vec![SqlType::INT4, SqlType::TEXT];
-        let from = vec![Limit::At(Datum::Int4(-1)), Limit::At(Datum::text(""))];
-        let bound = PartitionBound::Range(from, vec![Limit::At(Datum::Int4(200)), Limit::Greatest]);
+        let from = vec![RangeLimit::At(Datum::Int4(-1)), RangeLimit::At(Datum::text(""))];
+        let bound = PartitionBound::Range(from, vec![RangeLimit::At(Datum::Int4(200)), RangeLimit::Greatest]);
         let stored = encode(&PartitionOf { parent: 1, types: types.clone(), bound: bound.clone() });
         let expected = json!({"from": ["", ""], "to": ["", "max"], "fixed": ["ffffffff", "c8000000"]});
         assert_eq!(serde_json::from_str::<Value>(&stored).unwrap(), expected);

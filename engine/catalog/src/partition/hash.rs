@@ -27,7 +27,7 @@ fn hash(value: &Datum, of: &IndexColumn) -> u64 {
         Datum::Date(n) => hash_number(*n as u32),
         Datum::Oid(n) => hash_number(*n),
         Datum::Enum(label) => hash_number(label.oid),
-        Datum::Int8(n) | Datum::Timestamp(n) | Datum::TimestampTz(n) => hash_number(folded(*n)),
+        Datum::Int8(n) | Datum::Timestamp(n) | Datum::TimestampTz(n) => hash_number(fold_int8_for_hash(*n)),
         // Strings that are equal under the collation must have the same hash.
         Datum::Text(_) if !of.ty.text_order().is_deterministic() => hash_key(value, of),
         Datum::Text(text) if of.ty.oid == sextant_values::oids::BPCHAR => {
@@ -99,7 +99,7 @@ impl Mixer {
 }
 
 /// Folds a 64-bit integer into the 32 bits that are hashed. A value that fits in 32 bits is unchanged.
-pub fn folded(n: i64) -> u32 {
+pub fn fold_int8_for_hash(n: i64) -> u32 {
     let (low, high) = (n as u32, (n >> 32) as u32);
     low ^ if n >= 0 { high } else { !high }
 }

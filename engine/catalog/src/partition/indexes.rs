@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use sextant_values::PartitionMember;
 
-use crate::model::{CatalogView, ForeignKeyInfo, Relation, TableInfo};
+use crate::model::{CatalogSnapshot, ForeignKeyInfo, Relation, TableInfo};
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::stored_expr::{Renaming, rename};
 
 /// Whether a partition's index matches the definition of an index on its parent table.
-pub fn is_index_like(
+pub fn matches_parent_index(
     (table, own): (&TableInfo, &IndexInfo),
     (parent, index): (&TableInfo, &IndexInfo),
 ) -> bool {
@@ -38,12 +38,16 @@ pub fn is_index_like(
 
 impl TableInfo {
     /// Returns the partition's valid index that matches `index` on its ancestor `above`.
-    pub fn index_for(&self, above: &TableInfo, index: &IndexInfo) -> Option<&Arc<IndexInfo>> {
-        self.indexes.iter().find(|own| own.valid && is_index_like((self, own), (above, index)))
+    pub fn matching_index(&self, above: &TableInfo, index: &IndexInfo) -> Option<&Arc<IndexInfo>> {
+        self.indexes.iter().find(|own| own.valid && matches_parent_index((self, own), (above, index)))
     }
 
     /// Returns the partition's copy of a foreign key of its parent. Earlier versions gave the copy a different name.
-    pub fn key_from(&self, above: &TableInfo, key: &ForeignKeyInfo) -> Option<&Arc<ForeignKeyInfo>> {
+    pub fn inherited_foreign_key(
+        &self,
+        above: &TableInfo,
+        key: &ForeignKeyInfo,
+    ) -> Option<&Arc<ForeignKeyInfo>> {
         let has_same_columns = |own: &ForeignKeyInfo| {
             let pairs = own.columns.iter().zip(&key.columns);
             own.columns.len() == key.columns.len()
@@ -59,7 +63,7 @@ impl TableInfo {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the parent of a partition or of a partition's index.
     pub fn parent_of(&self, relation: u32) -> Option<u32> {
         match self.relation(relation)? {
@@ -67,7 +71,7 @@ impl CatalogView {
             Relation::Index(own) => {
                 let table = self.table(own.table)?;
                 let parent = self.table(table.partition_of.as_ref()?.parent)?;
-                let is_it = |index: &&Arc<IndexInfo>| is_index_like((table, own), (parent, index));
+                let is_it = |index: &&Arc<IndexInfo>| matches_parent_index((table, own), (parent, index));
                 parent.indexes.iter().find(is_it).map(|index| index.oid)
             }
             _ => None,
@@ -75,28 +79,29 @@ impl CatalogView {
     }
 
     /// Returns the OID of the parent table's foreign key from which a partition's foreign key was copied.
-    pub fn key_above(&self, table: u32, key: u32) -> Option<u32> {
+    pub fn parent_foreign_key(&self, table: u32, key: u32) -> Option<u32> {
         let table = self.table(table)?;
         let parent = self.table(table.partition_of.as_ref()?.parent)?;
-        let gives =
-            |above: &&Arc<ForeignKeyInfo>| table.key_from(parent, above).is_some_and(|own| own.oid == key);
+        let gives = |above: &&Arc<ForeignKeyInfo>| {
+            table.inherited_foreign_key(parent, above).is_some_and(|own| own.oid == key)
+        };
         parent.foreign_keys.iter().find(gives).map(|above| above.oid)
     }
 
     /// Returns the parent table's index that would be left without a matching index on this partition if `own` were dropped.
-    pub fn needs_index(&self, own: &IndexInfo) -> Option<&Arc<IndexInfo>> {
+    pub fn dependent_parent_index(&self, own: &IndexInfo) -> Option<&Arc<IndexInfo>> {
         let table = self.table(own.table).filter(|_| own.valid)?;
         let parent = self.table(table.partition_of.as_ref()?.parent)?;
         let above: Vec<_> = parent
             .indexes
             .iter()
-            .filter(|index| index.valid && is_index_like((table, own), (parent, index)))
+            .filter(|index| index.valid && matches_parent_index((table, own), (parent, index)))
             .collect();
         let first = *above.first()?;
         let like = table
             .indexes
             .iter()
-            .filter(|index| index.valid && is_index_like((table, index), (parent, first)));
+            .filter(|index| index.valid && matches_parent_index((table, index), (parent, first)));
         (like.count() <= above.len()).then_some(first)
     }
 
@@ -114,7 +119,7 @@ impl CatalogView {
     }
 
     /// Whether a relation is a partitioned table or an index on one.
-    pub fn is_divided(&self, relation: u32) -> bool {
+    pub fn is_partitioned(&self, relation: u32) -> bool {
         match self.relation(relation) {
             Some(Relation::Table(table)) => table.partitioning.is_some(),
             Some(Relation::Index(index)) => {
@@ -125,24 +130,29 @@ impl CatalogView {
     }
 
     /// Returns a relation and its partition ancestors, from the bottom up. The result is empty outside a partition hierarchy.
-    pub fn line_of(&self, relation: u32) -> Vec<u32> {
-        if !self.is_divided(relation) && self.parent_of(relation).is_none() {
+    pub fn partition_ancestors(&self, relation: u32) -> Vec<u32> {
+        if !self.is_partitioned(relation) && self.parent_of(relation).is_none() {
             return Vec::new();
         }
         std::iter::successors(Some(relation), |one| self.parent_of(*one)).collect()
     }
 
     /// Returns a relation and all its partitions, level by level. The result is empty outside a partition hierarchy.
-    pub fn tree_of(&self, relation: u32) -> Vec<PartitionMember> {
+    pub fn partition_tree(&self, relation: u32) -> Vec<PartitionMember> {
         let mut members = Vec::new();
-        let mut level = match self.line_of(relation).is_empty() {
+        let mut level = match self.partition_ancestors(relation).is_empty() {
             true => Vec::new(),
             false => vec![(relation, self.parent_of(relation))],
         };
         for depth in 0.. {
             let mut below = Vec::new();
             for (oid, parent) in level {
-                members.push(PartitionMember { oid, parent, is_leaf: !self.is_divided(oid), level: depth });
+                members.push(PartitionMember {
+                    oid,
+                    parent,
+                    is_leaf: !self.is_partitioned(oid),
+                    level: depth,
+                });
                 below.extend(self.children_of(oid).into_iter().map(|child| (child, Some(oid))));
             }
             if below.is_empty() {

@@ -10,20 +10,26 @@ use sextant_pages::space;
 use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
 
-use super::{Part, PartitionBound, Partitioning, Partitions, Strategy};
+use super::{PartitionBound, PartitionEntry, Partitioning, Partitions, Strategy};
 use crate::Catalog;
-use crate::model::{CatalogView, TableInfo};
+use crate::model::{CatalogSnapshot, TableInfo};
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the direct child tables of a table, oldest first.
-    pub fn heirs_of(&self, table: u32) -> Vec<Arc<TableInfo>> {
-        self.heirs.get(&table).into_iter().flatten().filter_map(|oid| self.table(*oid)).cloned().collect()
+    pub fn child_tables_of(&self, table: u32) -> Vec<Arc<TableInfo>> {
+        self.child_tables
+            .get(&table)
+            .into_iter()
+            .flatten()
+            .filter_map(|oid| self.table(*oid))
+            .cloned()
+            .collect()
     }
 
     /// Returns the direct partitions and child tables of a table, which inherit its columns.
-    pub fn followers_of(&self, table: u32) -> Vec<Arc<TableInfo>> {
+    pub fn partitions_and_children(&self, table: u32) -> Vec<Arc<TableInfo>> {
         let mut followers = self.parts_of(table);
-        followers.extend(self.heirs_of(table));
+        followers.extend(self.child_tables_of(table));
         followers
     }
 
@@ -32,7 +38,9 @@ impl CatalogView {
         let (mut all, mut seen) = (vec![table], HashSet::from([table]));
         let mut next = 0;
         while let Some(oid) = all.get(next) {
-            all.extend(self.followers_of(*oid).iter().map(|one| one.oid).filter(|oid| seen.insert(*oid)));
+            all.extend(
+                self.partitions_and_children(*oid).iter().map(|one| one.oid).filter(|oid| seen.insert(*oid)),
+            );
             next += 1;
         }
         all
@@ -50,7 +58,7 @@ impl CatalogView {
     }
 
     /// Whether a table defines the named column locally, whether or not it also inherits it.
-    pub fn is_own_column(&self, table: &TableInfo, name: &str) -> bool {
+    pub fn is_local_column(&self, table: &TableInfo, name: &str) -> bool {
         let is_merged = table.column(name).is_some_and(|n| table.columns[n].merged);
         is_merged && table.partition_of.is_none() || !self.is_inherited(table, name)
     }
@@ -63,20 +71,20 @@ impl CatalogView {
     }
 
     /// Whether a table defines the named CHECK constraint locally, whether or not it also inherits it.
-    pub fn is_own_check(&self, table: &TableInfo, name: &str) -> bool {
+    pub fn is_local_check(&self, table: &TableInfo, name: &str) -> bool {
         let is_merged = table.checks.iter().any(|check| check.name == name && check.merged);
         is_merged && table.partition_of.is_none() || self.parents_with_check(table, name) == 0
     }
 
     /// Returns the partitions or child tables that hold a table's rows, or `None` if only the table itself does.
-    pub fn spread(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
+    pub fn expand_hierarchy(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
         if table.partitioning.is_some() {
             return self.partitions(table);
         }
         let mut all = vec![table.clone()];
         let mut next = 0;
         while let Some(one) = all.get(next) {
-            for heir in self.heirs_of(one.oid) {
+            for heir in self.child_tables_of(one.oid) {
                 if !all.iter().any(|known| known.oid == heir.oid) {
                     all.push(heir);
                 }
@@ -91,7 +99,7 @@ impl CatalogView {
                 if column.dropped { None } else { own.column(&column.name) }
             };
             let columns = table.columns.iter().map(place).collect();
-            Part { table: own, bound: PartitionBound::Default, columns, below: None }
+            PartitionEntry { table: own, bound: PartitionBound::Default, columns, subpartitions: None }
         };
         let partitioning = Arc::new(Partitioning { strategy: Strategy::List, keys: Vec::new() });
         let parts = all.into_iter().map(part).collect();
@@ -107,7 +115,7 @@ impl CatalogView {
 
 impl Catalog {
     /// Raises the volume format to exclude builds without table inheritance. Call it before creating the first child table.
-    pub async fn allow_heirs(&self) -> SqlResult<()> {
+    pub async fn enable_inheritance(&self) -> SqlResult<()> {
         let raised = space::raise_format(self.system.pool(), space::WITH_WORDS).await;
         Ok(raised.map_err(TxnError::from)?)
     }

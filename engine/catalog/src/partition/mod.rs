@@ -14,7 +14,7 @@ use hash::hash_row;
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, compare, sqlstate, text_of};
 
 use super::broken::Definition;
-use super::model::{CatalogView, TableInfo};
+use super::model::{CatalogSnapshot, TableInfo};
 use crate::objects::index::IndexColumn;
 
 /// The partitioning strategy in PARTITION BY.
@@ -38,7 +38,7 @@ pub struct Partitioning {
 
 /// The lower or upper bound of a range partition for one key column.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Limit {
+pub enum RangeLimit {
     /// The bound MINVALUE.
     Least,
     /// A finite bound.
@@ -53,7 +53,7 @@ pub enum PartitionBound {
     /// The values of a list partition, which may include NULL.
     In(Vec<Datum>),
     /// The inclusive lower bound and exclusive upper bound of a range partition.
-    Range(Vec<Limit>, Vec<Limit>),
+    Range(Vec<RangeLimit>, Vec<RangeLimit>),
     /// The modulus and remainder of a hash partition.
     Hash { modulus: u32, remainder: u32 },
     /// The default partition, which holds the rows that belong to no other.
@@ -77,7 +77,7 @@ pub struct PartitionOf {
 pub struct Partitions {
     pub table: Arc<TableInfo>,
     pub partitioning: Arc<Partitioning>,
-    pub parts: Vec<Part>,
+    pub parts: Vec<PartitionEntry>,
     /// Whether `parts` lists the table itself and its child tables instead of partitions. Rows never move between those.
     pub inherited: bool,
     /// The error to raise when routing a row, if the key or a bound could not be loaded. No partition may be pruned in that case.
@@ -85,17 +85,17 @@ pub struct Partitions {
 }
 
 /// Maps each column of a partitioned table to its position in a partition, or to `None` if it was dropped.
-pub type Places = Arc<[Option<usize>]>;
+pub type PartitionColumnMap = Arc<[Option<usize>]>;
 
 /// One partition of a partitioned table, with its bound and column mapping.
 #[derive(Debug)]
-pub struct Part {
+pub struct PartitionEntry {
     pub table: Arc<TableInfo>,
     pub bound: PartitionBound,
     /// Maps the parent's column `n` to its position in this partition, or to `None` if it was dropped.
     pub columns: Arc<[Option<usize>]>,
     /// The sub-partitions, if this partition is itself partitioned.
-    pub below: Option<Arc<Partitions>>,
+    pub subpartitions: Option<Arc<Partitions>>,
 }
 
 impl Strategy {
@@ -116,28 +116,30 @@ impl Strategy {
     }
 }
 
-impl Limit {
+impl RangeLimit {
     /// Returns the order of `value` relative to this bound.
     fn against(&self, value: &Datum, key: &IndexColumn) -> Ordering {
         match self {
-            Limit::Least => Ordering::Greater,
-            Limit::Greatest => Ordering::Less,
-            Limit::At(limit) => compare(value, limit, key.ty).unwrap_or(Ordering::Equal),
+            RangeLimit::Least => Ordering::Greater,
+            RangeLimit::Greatest => Ordering::Less,
+            RangeLimit::At(limit) => compare(value, limit, key.ty).unwrap_or(Ordering::Equal),
         }
     }
 
-    fn compare(&self, other: &Limit, key: &IndexColumn) -> Ordering {
+    fn compare(&self, other: &RangeLimit, key: &IndexColumn) -> Ordering {
         match (self, other) {
-            (Limit::Least, Limit::Least) | (Limit::Greatest, Limit::Greatest) => Ordering::Equal,
-            (Limit::Least, _) | (_, Limit::Greatest) => Ordering::Less,
-            (_, Limit::Least) | (Limit::Greatest, _) => Ordering::Greater,
-            (Limit::At(a), Limit::At(_)) => other.against(a, key),
+            (RangeLimit::Least, RangeLimit::Least) | (RangeLimit::Greatest, RangeLimit::Greatest) => {
+                Ordering::Equal
+            }
+            (RangeLimit::Least, _) | (_, RangeLimit::Greatest) => Ordering::Less,
+            (_, RangeLimit::Least) | (RangeLimit::Greatest, _) => Ordering::Greater,
+            (RangeLimit::At(a), RangeLimit::At(_)) => other.against(a, key),
         }
     }
 }
 
 /// Compares the leading key values of a row with a range bound. Returns `Equal` if they do not decide the order.
-pub fn against(values: &[Datum], limits: &[Limit], keys: &[IndexColumn]) -> Ordering {
+pub fn compare_to_range_bound(values: &[Datum], limits: &[RangeLimit], keys: &[IndexColumn]) -> Ordering {
     let pairs = values.iter().zip(limits).zip(keys);
     pairs
         .map(|((value, limit), key)| limit.against(value, key))
@@ -146,11 +148,11 @@ pub fn against(values: &[Datum], limits: &[Limit], keys: &[IndexColumn]) -> Orde
 }
 
 /// Compares two range bounds.
-pub fn compare_limits(a: &[Limit], b: &[Limit], keys: &[IndexColumn]) -> Ordering {
+pub fn compare_limits(a: &[RangeLimit], b: &[RangeLimit], keys: &[IndexColumn]) -> Ordering {
     for ((a, b), key) in a.iter().zip(b).zip(keys) {
         match a.compare(b, key) {
             // Columns after MINVALUE or MAXVALUE are ignored.
-            Ordering::Equal if !matches!(a, Limit::At(_)) => return Ordering::Equal,
+            Ordering::Equal if !matches!(a, RangeLimit::At(_)) => return Ordering::Equal,
             Ordering::Equal => {}
             other => return other,
         }
@@ -177,8 +179,8 @@ impl PartitionBound {
             }),
             PartitionBound::Range(from, to) => {
                 !key.iter().any(Datum::is_null)
-                    && against(key, from, &by.keys).is_ge()
-                    && against(key, to, &by.keys).is_lt()
+                    && compare_to_range_bound(key, from, &by.keys).is_ge()
+                    && compare_to_range_bound(key, to, &by.keys).is_lt()
             }
             PartitionBound::Hash { modulus, remainder } => {
                 hash_row(key, &by.keys) % u64::from(*modulus) == u64::from(*remainder)
@@ -201,12 +203,13 @@ impl PartitionBound {
                 if is_bare { text } else { format!("'{}'", text.replace('\'', "''")) }
             }
         };
-        let limit = |(limit, key): (&Limit, &IndexColumn)| match limit {
-            Limit::Least => "MINVALUE".to_owned(),
-            Limit::Greatest => "MAXVALUE".to_owned(),
-            Limit::At(datum) => value((datum, key)),
+        let limit = |(limit, key): (&RangeLimit, &IndexColumn)| match limit {
+            RangeLimit::Least => "MINVALUE".to_owned(),
+            RangeLimit::Greatest => "MAXVALUE".to_owned(),
+            RangeLimit::At(datum) => value((datum, key)),
         };
-        let limits = |limits: &[Limit]| limits.iter().zip(&by.keys).map(limit).collect::<Vec<_>>().join(", ");
+        let limits =
+            |limits: &[RangeLimit]| limits.iter().zip(&by.keys).map(limit).collect::<Vec<_>>().join(", ");
         match self {
             PartitionBound::Default => "DEFAULT".to_owned(),
             PartitionBound::Unreadable(_) => "FOR VALUES <unreadable>".to_owned(),
@@ -224,10 +227,10 @@ impl PartitionBound {
     }
 }
 
-impl Part {
+impl PartitionEntry {
     /// Converts a row of the parent table to the partition's column order.
     pub fn row<'r>(&self, row: &'r [Datum]) -> Cow<'r, [Datum]> {
-        if same_columns(&self.columns, self.table.columns.len()) {
+        if is_identity_mapping(&self.columns, self.table.columns.len()) {
             return Cow::Borrowed(row);
         }
         let mut own = vec![Datum::Null; self.table.columns.len()];
@@ -241,19 +244,19 @@ impl Part {
 }
 
 /// Whether a column mapping is the identity for a row of `width` columns.
-pub fn same_columns(columns: &[Option<usize>], width: usize) -> bool {
+pub fn is_identity_mapping(columns: &[Option<usize>], width: usize) -> bool {
     columns.len() == width && columns.iter().enumerate().all(|(n, at)| *at == Some(n))
 }
 
 impl Partitions {
     /// Returns the partition for a row with this key.
-    pub fn part_of(&self, key: &[Datum]) -> Option<&Part> {
+    pub fn partition_for_key(&self, key: &[Datum]) -> Option<&PartitionEntry> {
         let by = &self.partitioning;
         let found = match by.strategy {
             // The ranges do not overlap, so only the first one that ends after the key can contain it.
             Strategy::Range if !key.iter().any(Datum::is_null) => {
-                let ends_before = |part: &Part| match &part.bound {
-                    PartitionBound::Range(_, to) => against(key, to, &by.keys).is_ge(),
+                let ends_before = |part: &PartitionEntry| match &part.bound {
+                    PartitionBound::Range(_, to) => compare_to_range_bound(key, to, &by.keys).is_ge(),
                     _ => false,
                 };
                 self.parts.get(self.parts.partition_point(ends_before))
@@ -265,9 +268,9 @@ impl Partitions {
     }
 
     /// Returns the partition for a row, and the row's partition key. Fails if a broken definition makes the partition uncertain.
-    pub fn route(&self, row: &[Datum]) -> SqlResult<(Option<&Part>, Vec<Datum>)> {
+    pub fn route(&self, row: &[Datum]) -> SqlResult<(Option<&PartitionEntry>, Vec<Datum>)> {
         let key = self.partitioning.key(row);
-        let part = key.as_ref().ok().and_then(|key| self.part_of(key));
+        let part = key.as_ref().ok().and_then(|key| self.partition_for_key(key));
         match &self.broken {
             Some(error) if part.is_none_or(|part| part.bound == PartitionBound::Default) => {
                 Err(error.clone())
@@ -282,7 +285,7 @@ impl Partitions {
         loop {
             let (part, key) = level.route(&row)?;
             let Some(part) = part else { return Err(level.no_part(&key)) };
-            match &part.below {
+            match &part.subpartitions {
                 None => return Ok(&part.table),
                 Some(below) => {
                     row = Cow::Owned(part.row(&row).into_owned());
@@ -309,10 +312,10 @@ impl Partitions {
     }
 
     /// Returns all leaf partitions, each with the positions of the parent's columns in it.
-    pub fn leaves(&self) -> Vec<(Arc<TableInfo>, Places)> {
+    pub fn leaves(&self) -> Vec<(Arc<TableInfo>, PartitionColumnMap)> {
         let mut leaves = Vec::new();
         for part in &self.parts {
-            let Some(below) = &part.below else {
+            let Some(below) = &part.subpartitions else {
                 leaves.push((part.table.clone(), part.columns.clone()));
                 continue;
             };
@@ -325,11 +328,11 @@ impl Partitions {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns a table's partition hierarchy, or `None` if the table is not partitioned.
     pub fn partitions(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
         let partitioning = table.partitioning.clone()?;
-        let mut parts: Vec<Part> = self
+        let mut parts: Vec<PartitionEntry> = self
             .parts_of(table.oid)
             .into_iter()
             .filter_map(|part| {
@@ -338,10 +341,10 @@ impl CatalogView {
                     if column.dropped { None } else { part.column(&column.name) }
                 };
                 let columns = table.columns.iter().map(place).collect();
-                Some(Part { below: self.partitions(&part), table: part, bound, columns })
+                Some(PartitionEntry { subpartitions: self.partitions(&part), table: part, bound, columns })
             })
             .collect();
-        let rank = |part: &Part| match part.bound {
+        let rank = |part: &PartitionEntry| match part.bound {
             PartitionBound::Default => 2,
             PartitionBound::Unreadable(_) => 1,
             _ => 0,

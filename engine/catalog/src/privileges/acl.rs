@@ -4,10 +4,10 @@
 
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::kinds::{KNOWN, Kind, Rights};
+use super::kinds::{AclObjectKind, PRIVILEGE_NAMES, PrivilegeSet};
 
 /// The grantee OID that stands for PUBLIC.
-pub const EVERYBODY: u32 = 0;
+pub const PUBLIC_GRANTEE: u32 = 0;
 
 /// The SQLSTATE `invalid_grant_operation`.
 pub const INVALID_GRANT: &str = "0LP01";
@@ -17,55 +17,60 @@ pub(crate) type Inherits<'a> = dyn Fn(u32, u32) -> bool + 'a;
 
 /// The privileges that one grantor granted to one grantee (`aclitem`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Given {
+pub struct AclItem {
     /// The grantee: a role's OID, or [`EVERYBODY`].
-    pub to: u32,
-    pub by: u32,
-    pub rights: Rights,
+    pub grantee: u32,
+    pub grantor: u32,
+    pub privileges: PrivilegeSet,
     /// The privileges granted WITH GRANT OPTION.
-    pub options: Rights,
+    pub grant_options: PrivilegeSet,
 }
 
 /// The access control list of an object.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Acl(pub Vec<Given>);
+pub struct Acl(pub Vec<AclItem>);
 
 /// A GRANT or REVOKE to apply to an [`Acl`].
 #[derive(Debug, Clone, Copy)]
-pub struct Granting<'a> {
+pub struct AclChange<'a> {
     /// True for GRANT, false for REVOKE.
     pub grant: bool,
     /// Whether WITH GRANT OPTION or GRANT OPTION FOR was specified.
-    pub option: bool,
+    pub grant_option: bool,
     /// Whether REVOKE also removes dependent privileges (CASCADE).
     pub cascade: bool,
-    pub to: &'a [u32],
-    pub rights: Rights,
-    pub by: u32,
+    pub grantees: &'a [u32],
+    pub privileges: PrivilegeSet,
+    pub grantor: u32,
 }
 
 impl Acl {
     /// Returns the built-in default ACL of an object, like PostgreSQL's `acldefault`.
-    pub fn usual(kind: Kind, owner: u32) -> Acl {
-        let given = |to, rights| Given { to, by: owner, rights, options: Rights::NONE };
-        let own = if kind == Kind::Column { Rights::NONE } else { kind.rights() };
-        let all = [given(EVERYBODY, kind.of_everybody()), given(owner, own)];
-        Acl(all.into_iter().filter(|one| !one.rights.is_empty()).collect())
+    pub fn default_for(kind: AclObjectKind, owner: u32) -> Acl {
+        let given = |to, rights| AclItem {
+            grantee: to,
+            grantor: owner,
+            privileges: rights,
+            grant_options: PrivilegeSet::NONE,
+        };
+        let own = if kind == AclObjectKind::Column { PrivilegeSet::NONE } else { kind.all_privileges() };
+        let all = [given(PUBLIC_GRANTEE, kind.public_defaults()), given(owner, own)];
+        Acl(all.into_iter().filter(|one| !one.privileges.is_empty()).collect())
     }
 
     /// Returns the privileges that a role holds, directly, by inheritance or through PUBLIC.
-    pub fn held(&self, role: u32, inherits: &Inherits<'_>) -> Rights {
-        let counts = |one: &&Given| one.to == EVERYBODY || inherits(role, one.to);
-        self.0.iter().filter(counts).fold(Rights::NONE, |all, one| all | one.rights)
+    pub fn privileges_of(&self, role: u32, inherits: &Inherits<'_>) -> PrivilegeSet {
+        let counts = |one: &&AclItem| one.grantee == PUBLIC_GRANTEE || inherits(role, one.grantee);
+        self.0.iter().filter(counts).fold(PrivilegeSet::NONE, |all, one| all | one.privileges)
     }
 
     /// Returns the privileges that a role may grant to others. The owner may grant all.
-    pub fn held_to_give(&self, role: u32, owner: u32, inherits: &Inherits<'_>) -> Rights {
+    pub fn grant_options_of(&self, role: u32, owner: u32, inherits: &Inherits<'_>) -> PrivilegeSet {
         if inherits(role, owner) {
-            return !Rights::NONE;
+            return !PrivilegeSet::NONE;
         }
-        let counts = |one: &&Given| one.to != EVERYBODY && inherits(role, one.to);
-        self.0.iter().filter(counts).fold(Rights::NONE, |all, one| all | one.options)
+        let counts = |one: &&AclItem| one.grantee != PUBLIC_GRANTEE && inherits(role, one.grantee);
+        self.0.iter().filter(counts).fold(PrivilegeSet::NONE, |all, one| all | one.grant_options)
     }
 
     /// Chooses the grantor on whose behalf `role` grants or revokes `rights`, and returns it with the subset that it may grant.
@@ -74,17 +79,17 @@ impl Acl {
     pub fn grantor(
         &self,
         (role, owner): (u32, u32),
-        rights: Rights,
+        rights: PrivilegeSet,
         roles: impl Iterator<Item = u32>,
         inherits: &Inherits<'_>,
-    ) -> (u32, Rights) {
+    ) -> (u32, PrivilegeSet) {
         if inherits(role, owner) {
             return (owner, rights);
         }
         let itself = |a: u32, b: u32| a == b;
-        let mut best = (role, Rights::NONE);
+        let mut best = (role, PrivilegeSet::NONE);
         for one in std::iter::once(role).chain(roles.filter(|one| inherits(role, *one))) {
-            let may = self.held_to_give(one, owner, &itself) & rights;
+            let may = self.grant_options_of(one, owner, &itself) & rights;
             if may.count() > best.1.count() {
                 best = (one, may);
             }
@@ -93,19 +98,20 @@ impl Acl {
     }
 
     /// Returns the ACL that results from a GRANT or REVOKE.
-    pub fn after(&self, what: &Granting<'_>, owner: u32, inherits: &Inherits<'_>) -> SqlResult<Acl> {
+    pub fn with_change(&self, what: &AclChange<'_>, owner: u32, inherits: &Inherits<'_>) -> SqlResult<Acl> {
         let mut acl = self.clone();
-        for to in what.to {
-            if what.grant && what.option && *to == EVERYBODY {
+        for to in what.grantees {
+            if what.grant && what.grant_option && *to == PUBLIC_GRANTEE {
                 let message = "grant options can only be granted to roles";
                 return Err(SqlError::new(INVALID_GRANT, message));
             }
             // REVOKE removes both the privilege and its grant option. GRANT OPTION FOR removes only the option.
-            let rights = if what.grant || !what.option { what.rights } else { Rights::NONE };
-            let options = if !what.grant || what.option { what.rights } else { Rights::NONE };
-            let change = Given { to: *to, by: what.by, rights, options };
+            let rights = if what.grant || !what.grant_option { what.privileges } else { PrivilegeSet::NONE };
+            let options = if !what.grant || what.grant_option { what.privileges } else { PrivilegeSet::NONE };
+            let change =
+                AclItem { grantee: *to, grantor: what.grantor, privileges: rights, grant_options: options };
             if what.grant {
-                acl.refuse_circle(&change, owner, inherits)?;
+                acl.check_circularity(&change, owner, inherits)?;
                 acl.add(change);
             } else {
                 acl.take(change, owner, what.cascade, inherits)?;
@@ -115,7 +121,7 @@ impl Acl {
     }
 
     /// Returns the union of this ACL and `other`.
-    pub fn and(&self, other: &Acl) -> Acl {
+    pub fn merged_with(&self, other: &Acl) -> Acl {
         let mut acl = self.clone();
         other.0.iter().for_each(|one| acl.add(*one));
         acl
@@ -123,108 +129,118 @@ impl Acl {
 
     /// Sorts the items by grantee and grantor, as PostgreSQL does for default privileges.
     pub fn sorted(mut self) -> Acl {
-        self.0.sort_by_key(|one| (one.to, one.by));
+        self.0.sort_by_key(|one| (one.grantee, one.grantor));
         self
     }
 
-    fn add(&mut self, change: Given) {
-        match self.0.iter_mut().find(|one| (one.to, one.by) == (change.to, change.by)) {
+    fn add(&mut self, change: AclItem) {
+        match self.0.iter_mut().find(|one| (one.grantee, one.grantor) == (change.grantee, change.grantor)) {
             Some(one) => {
-                one.rights = one.rights | change.rights;
-                one.options = one.options | change.options;
+                one.privileges = one.privileges | change.privileges;
+                one.grant_options = one.grant_options | change.grant_options;
             }
             None => self.0.push(change),
         }
-        self.0.retain(|one| !(one.rights | one.options).is_empty());
+        self.0.retain(|one| !(one.privileges | one.grant_options).is_empty());
     }
 
     /// Revokes privileges, and the dependent privileges that were granted with a revoked grant option.
-    fn take(&mut self, change: Given, owner: u32, cascade: bool, inherits: &Inherits<'_>) -> SqlResult<()> {
-        let Some(one) = self.0.iter_mut().find(|one| (one.to, one.by) == (change.to, change.by)) else {
+    fn take(&mut self, change: AclItem, owner: u32, cascade: bool, inherits: &Inherits<'_>) -> SqlResult<()> {
+        let Some(one) =
+            self.0.iter_mut().find(|one| (one.grantee, one.grantor) == (change.grantee, change.grantor))
+        else {
             return Ok(());
         };
-        let lost = one.options & change.options;
-        one.rights = one.rights.without(change.rights);
-        one.options = one.options.without(change.options);
-        self.0.retain(|one| !(one.rights | one.options).is_empty());
-        if lost.is_empty() || change.to == owner {
+        let lost = one.grant_options & change.grant_options;
+        one.privileges = one.privileges.without(change.privileges);
+        one.grant_options = one.grant_options.without(change.grant_options);
+        self.0.retain(|one| !(one.privileges | one.grant_options).is_empty());
+        if lost.is_empty() || change.grantee == owner {
             return Ok(());
         }
         // The grantee may still hold the grant option from another grantor.
-        let lost = lost.without(self.held_to_give(change.to, owner, inherits));
-        while let Some(given) =
-            self.0.iter().find(|one| one.by == change.to && !(one.rights & lost).is_empty()).copied()
+        let lost = lost.without(self.grant_options_of(change.grantee, owner, inherits));
+        while let Some(given) = self
+            .0
+            .iter()
+            .find(|one| one.grantor == change.grantee && !(one.privileges & lost).is_empty())
+            .copied()
         {
             if !cascade {
                 return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, "dependent privileges exist")
                     .hint("Use CASCADE to revoke them too."));
             }
-            self.take(Given { rights: lost, options: lost, ..given }, owner, cascade, inherits)?;
+            self.take(AclItem { privileges: lost, grant_options: lost, ..given }, owner, cascade, inherits)?;
         }
         Ok(())
     }
 
     /// Fails with 0LP01 if the grant would be circular, that is, if the grantor holds the grant option only through the grantee.
-    fn refuse_circle(&self, change: &Given, owner: u32, inherits: &Inherits<'_>) -> SqlResult<()> {
-        if change.options.is_empty() || change.by == owner {
+    fn check_circularity(&self, change: &AclItem, owner: u32, inherits: &Inherits<'_>) -> SqlResult<()> {
+        if change.grant_options.is_empty() || change.grantor == owner {
             return Ok(());
         }
         let mut without = self.clone();
-        while let Some(held) =
-            without.0.iter().find(|one| one.to == change.to && !one.options.is_empty()).copied()
+        while let Some(held) = without
+            .0
+            .iter()
+            .find(|one| one.grantee == change.grantee && !one.grant_options.is_empty())
+            .copied()
         {
-            let all = !Rights::NONE;
-            without.take(Given { rights: all, options: all, ..held }, owner, true, inherits)?;
+            let all = !PrivilegeSet::NONE;
+            without.take(AclItem { privileges: all, grant_options: all, ..held }, owner, true, inherits)?;
         }
-        if without.held_to_give(change.by, owner, inherits).has(change.options) {
+        if without.grant_options_of(change.grantor, owner, inherits).has(change.grant_options) {
             return Ok(());
         }
         Err(SqlError::new(INVALID_GRANT, "grant options cannot be granted back to your own grantor"))
     }
 
     /// Returns the ACL with the old owner replaced by the new one, as grantee and as grantor.
-    pub fn of_new_owner(&self, old: u32, new: u32) -> Acl {
+    pub fn with_new_owner(&self, old: u32, new: u32) -> Acl {
         let now = |role: u32| if role == old { new } else { role };
         let mut acl = Acl::default();
-        self.0.iter().for_each(|one| acl.add(Given { to: now(one.to), by: now(one.by), ..*one }));
+        self.0.iter().for_each(|one| {
+            acl.add(AclItem { grantee: now(one.grantee), grantor: now(one.grantor), ..*one })
+        });
         acl
     }
 
     /// Returns the ACL without a role's privileges and those that depend on them.
     pub fn without_role(&self, role: u32, owner: u32, inherits: &Inherits<'_>) -> SqlResult<Acl> {
         let mut acl = self.clone();
-        while let Some(held) = acl.0.iter().find(|one| one.to == role).copied() {
-            let all = !Rights::NONE;
-            acl.take(Given { rights: all, options: all, ..held }, owner, true, inherits)?;
+        while let Some(held) = acl.0.iter().find(|one| one.grantee == role).copied() {
+            let all = !PrivilegeSet::NONE;
+            acl.take(AclItem { privileges: all, grant_options: all, ..held }, owner, true, inherits)?;
         }
         Ok(acl)
     }
 
     /// Whether a role appears as a grantee or grantor.
-    pub fn names(&self, role: u32) -> bool {
-        self.0.iter().any(|one| one.to == role || one.by == role)
+    pub fn mentions_role(&self, role: u32) -> bool {
+        self.0.iter().any(|one| one.grantee == role || one.grantor == role)
     }
 
     /// Serializes the ACL for the catalog, with role OIDs: `10=arw*/10 0=r/10`.
     pub fn stored(&self) -> String {
-        let one = |one: &Given| format!("{}={}/{}", one.to, one.letters(), one.by);
+        let one = |one: &AclItem| format!("{}={}/{}", one.grantee, one.letters(), one.grantor);
         self.0.iter().map(one).collect::<Vec<_>>().join(" ")
     }
 
     /// Parses an ACL stored in the catalog.
-    pub fn of_stored(text: &str) -> Option<Acl> {
-        let all = text.split_ascii_whitespace().map(|one| Given::read(one, |role| role.parse().ok()));
+    pub fn from_stored(text: &str) -> Option<Acl> {
+        let all = text.split_ascii_whitespace().map(|one| AclItem::read(one, |role| role.parse().ok()));
         all.collect::<Option<_>>().map(Acl)
     }
 }
 
-impl Given {
+impl AclItem {
     fn letters(&self) -> String {
         let mut text = String::new();
-        for (n, (letter, _)) in KNOWN.iter().enumerate() {
-            if self.rights.has(Rights::nth(n)) {
+        for (n, (letter, _)) in PRIVILEGE_NAMES.iter().enumerate() {
+            if self.privileges.has(PrivilegeSet::nth(n)) {
                 text.push(*letter);
-                if self.options.has(Rights::nth(n)) {
+                if self.grant_options.has(PrivilegeSet::nth(n)) {
                     text.push('*');
                 }
             }
@@ -233,25 +249,30 @@ impl Given {
     }
 
     /// Formats the item as an `aclitem` with role names, such as `anna=r*w/postgres` or `=r/postgres`.
-    pub fn shown(&self, name: impl Fn(u32) -> String) -> String {
-        let to = if self.to == EVERYBODY { String::new() } else { written(name(self.to)) };
-        format!("{to}={}/{}", self.letters(), written(name(self.by)))
+    pub fn to_text(&self, name: impl Fn(u32) -> String) -> String {
+        let to = if self.grantee == PUBLIC_GRANTEE { String::new() } else { written(name(self.grantee)) };
+        format!("{to}={}/{}", self.letters(), written(name(self.grantor)))
     }
 
     /// Parses the text of an `aclitem`, using `role` to resolve role names. Returns `None` on invalid input.
-    pub fn read(text: &str, role: impl Fn(&str) -> Option<u32>) -> Option<Given> {
+    pub fn read(text: &str, role: impl Fn(&str) -> Option<u32>) -> Option<AclItem> {
         let (to, rest) = name_of(text)?;
         let (letters, by) = rest.strip_prefix('=')?.split_once('/')?;
         let (by, "") = name_of(by)? else { return None };
-        let to = if to.is_empty() { EVERYBODY } else { role(&to)? };
-        let mut given = Given { to, by: role(&by)?, rights: Rights::NONE, options: Rights::NONE };
-        let mut last = Rights::NONE;
+        let to = if to.is_empty() { PUBLIC_GRANTEE } else { role(&to)? };
+        let mut given = AclItem {
+            grantee: to,
+            grantor: role(&by)?,
+            privileges: PrivilegeSet::NONE,
+            grant_options: PrivilegeSet::NONE,
+        };
+        let mut last = PrivilegeSet::NONE;
         for letter in letters.chars() {
             match letter {
-                '*' => given.options = given.options | last,
+                '*' => given.grant_options = given.grant_options | last,
                 letter => {
-                    last = Rights::nth(KNOWN.iter().position(|(known, _)| *known == letter)?);
-                    given.rights = given.rights | last;
+                    last = PrivilegeSet::nth(PRIVILEGE_NAMES.iter().position(|(known, _)| *known == letter)?);
+                    given.privileges = given.privileges | last;
                 }
             }
         }
@@ -299,79 +320,98 @@ mod tests {
         role == of || (role, of) == (CLARA, ANNA)
     }
 
-    fn granting(by: u32, to: &[u32], rights: Rights) -> Granting<'_> {
-        Granting { grant: true, option: false, cascade: false, to, rights, by }
+    fn granting(by: u32, to: &[u32], rights: PrivilegeSet) -> AclChange<'_> {
+        AclChange {
+            grant: true,
+            grant_option: false,
+            cascade: false,
+            grantees: to,
+            privileges: rights,
+            grantor: by,
+        }
     }
 
-    fn after(acl: &Acl, what: Granting<'_>) -> SqlResult<Acl> {
-        acl.after(&what, OWNER, &inherits)
+    fn after(acl: &Acl, what: AclChange<'_>) -> SqlResult<Acl> {
+        acl.with_change(&what, OWNER, &inherits)
     }
 
     #[test]
     fn an_acl_is_read_as_it_is_written() {
         for text in ["10=arwdDxt/10 0=r/10", "20=r*w/10 21=r/20", ""] {
-            assert_eq!(Acl::of_stored(text).unwrap().stored(), text);
+            assert_eq!(Acl::from_stored(text).unwrap().stored(), text);
         }
         let name = |role: u32| if role == ANNA { "An \"na".to_owned() } else { "postgres".to_owned() };
-        let given = Given { to: ANNA, by: OWNER, rights: Rights::SELECT, options: Rights::SELECT };
-        assert_eq!(given.shown(name), "\"An \"\"na\"=r*/postgres");
+        let given = AclItem {
+            grantee: ANNA,
+            grantor: OWNER,
+            privileges: PrivilegeSet::SELECT,
+            grant_options: PrivilegeSet::SELECT,
+        };
+        assert_eq!(given.to_text(name), "\"An \"\"na\"=r*/postgres");
         let role = |name: &str| Some(if name == "An \"na" { ANNA } else { OWNER });
-        assert_eq!(Given::read("\"An \"\"na\"=r*/postgres", role), Some(given));
-        assert_eq!(Given { to: EVERYBODY, ..given }.shown(name), "=r*/postgres");
+        assert_eq!(AclItem::read("\"An \"\"na\"=r*/postgres", role), Some(given));
+        assert_eq!(AclItem { grantee: PUBLIC_GRANTEE, ..given }.to_text(name), "=r*/postgres");
         for wrong in ["anna", "anna=r", "anna=q/x", "\"anna=r/x", "anna=r/x/y"] {
-            assert_eq!(Given::read(wrong, |_| Some(1)), None, "{wrong}");
+            assert_eq!(AclItem::read(wrong, |_| Some(1)), None, "{wrong}");
         }
     }
 
     #[test]
     fn members_have_what_their_role_was_given() {
-        let acl = after(&Acl::usual(Kind::Table, OWNER), granting(OWNER, &[ANNA], Rights::SELECT)).unwrap();
+        let acl = after(
+            &Acl::default_for(AclObjectKind::Table, OWNER),
+            granting(OWNER, &[ANNA], PrivilegeSet::SELECT),
+        )
+        .unwrap();
         assert_eq!(acl.stored(), "10=arwdDxt/10 20=r/10");
-        assert_eq!(acl.held(CLARA, &inherits), Rights::SELECT);
-        assert_eq!(acl.held(BERT, &inherits), Rights::NONE);
-        assert_eq!(Acl::usual(Kind::Routine, OWNER).held(BERT, &inherits), Rights::EXECUTE);
+        assert_eq!(acl.privileges_of(CLARA, &inherits), PrivilegeSet::SELECT);
+        assert_eq!(acl.privileges_of(BERT, &inherits), PrivilegeSet::NONE);
+        assert_eq!(
+            Acl::default_for(AclObjectKind::Routine, OWNER).privileges_of(BERT, &inherits),
+            PrivilegeSet::EXECUTE
+        );
     }
 
     #[test]
     fn what_was_given_on_goes_with_the_option() {
-        let with_option = Granting { option: true, ..granting(OWNER, &[ANNA], Rights::SELECT) };
-        let acl = after(&Acl::usual(Kind::Table, OWNER), with_option).unwrap();
-        let acl = after(&acl, granting(ANNA, &[BERT], Rights::SELECT)).unwrap();
+        let with_option = AclChange { grant_option: true, ..granting(OWNER, &[ANNA], PrivilegeSet::SELECT) };
+        let acl = after(&Acl::default_for(AclObjectKind::Table, OWNER), with_option).unwrap();
+        let acl = after(&acl, granting(ANNA, &[BERT], PrivilegeSet::SELECT)).unwrap();
         assert_eq!(acl.stored(), "10=arwdDxt/10 20=r*/10 21=r/20");
 
-        let revoke = Granting { grant: false, ..granting(OWNER, &[ANNA], Rights::SELECT) };
+        let revoke = AclChange { grant: false, ..granting(OWNER, &[ANNA], PrivilegeSet::SELECT) };
         let error = after(&acl, revoke).unwrap_err();
         assert_eq!((error.sqlstate, error.message.as_str()), ("2BP01", "dependent privileges exist"));
-        let option_alone = Granting { option: true, cascade: true, ..revoke };
+        let option_alone = AclChange { grant_option: true, cascade: true, ..revoke };
         assert_eq!(after(&acl, option_alone).unwrap().stored(), "10=arwdDxt/10 20=r/10");
-        let cascade = Granting { cascade: true, ..revoke };
+        let cascade = AclChange { cascade: true, ..revoke };
         assert_eq!(after(&acl, cascade).unwrap().stored(), "10=arwdDxt/10");
     }
 
     #[test]
     fn options_are_not_given_in_a_circle() {
-        let option = |by, to| Granting { option: true, ..granting(by, to, Rights::SELECT) };
-        let acl = after(&Acl::usual(Kind::Table, OWNER), option(OWNER, &[ANNA])).unwrap();
+        let option = |by, to| AclChange { grant_option: true, ..granting(by, to, PrivilegeSet::SELECT) };
+        let acl = after(&Acl::default_for(AclObjectKind::Table, OWNER), option(OWNER, &[ANNA])).unwrap();
         let acl = after(&acl, option(ANNA, &[BERT])).unwrap();
         assert_eq!(after(&acl, option(BERT, &[ANNA])).unwrap_err().sqlstate, INVALID_GRANT);
-        assert_eq!(after(&acl, option(OWNER, &[EVERYBODY])).unwrap_err().sqlstate, INVALID_GRANT);
+        assert_eq!(after(&acl, option(OWNER, &[PUBLIC_GRANTEE])).unwrap_err().sqlstate, INVALID_GRANT);
     }
 
     #[test]
     fn rights_are_given_in_the_name_of_who_may_give_most() {
-        let acl = Acl::of_stored("10=arwdDxt/10 20=r*w*/10 22=r*/10").unwrap();
-        let wanted = Rights::SELECT | Rights::UPDATE;
+        let acl = Acl::from_stored("10=arwdDxt/10 20=r*w*/10 22=r*/10").unwrap();
+        let wanted = PrivilegeSet::SELECT | PrivilegeSet::UPDATE;
         let grantor = |role| acl.grantor((role, OWNER), wanted, [ANNA, BERT].into_iter(), &inherits);
         assert_eq!(grantor(CLARA), (ANNA, wanted));
-        assert_eq!(grantor(BERT), (BERT, Rights::NONE));
+        assert_eq!(grantor(BERT), (BERT, PrivilegeSet::NONE));
         assert_eq!(grantor(OWNER), (OWNER, wanted));
     }
 
     #[test]
     fn a_new_owner_takes_the_place_of_the_old_one() {
-        let acl = Acl::of_stored("10=arwdDxt/10 20=r/10 0=r/10").unwrap();
-        assert_eq!(acl.of_new_owner(OWNER, ANNA).stored(), "20=arwdDxt/20 0=r/20");
-        let acl = Acl::of_stored("10=arwdDxt/10 20=r*/10 21=r*/20 22=r/21 0=r/10").unwrap();
+        let acl = Acl::from_stored("10=arwdDxt/10 20=r/10 0=r/10").unwrap();
+        assert_eq!(acl.with_new_owner(OWNER, ANNA).stored(), "20=arwdDxt/20 0=r/20");
+        let acl = Acl::from_stored("10=arwdDxt/10 20=r*/10 21=r*/20 22=r/21 0=r/10").unwrap();
         assert_eq!(acl.without_role(ANNA, OWNER, &inherits).unwrap().stored(), "10=arwdDxt/10 0=r/10");
     }
 }

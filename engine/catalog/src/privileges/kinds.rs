@@ -4,10 +4,10 @@ use std::ops::{BitAnd, BitOr, Not};
 
 /// A set of privileges.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Hash)]
-pub struct Rights(u16);
+pub struct PrivilegeSet(u16);
 
 /// The ACL letter and keyword of each privilege, starting with the lowest bit.
-pub(crate) const KNOWN: [(char, &str); 12] = [
+pub(crate) const PRIVILEGE_NAMES: [(char, &str); 12] = [
     ('a', "INSERT"),
     ('r', "SELECT"),
     ('w', "UPDATE"),
@@ -22,35 +22,36 @@ pub(crate) const KNOWN: [(char, &str); 12] = [
     ('c', "CONNECT"),
 ];
 
-impl Rights {
-    pub const NONE: Rights = Rights(0);
-    pub const INSERT: Rights = Rights(1);
-    pub const SELECT: Rights = Rights(1 << 1);
-    pub const UPDATE: Rights = Rights(1 << 2);
-    pub const DELETE: Rights = Rights(1 << 3);
-    pub const TRUNCATE: Rights = Rights(1 << 4);
-    pub const REFERENCES: Rights = Rights(1 << 5);
-    pub const TRIGGER: Rights = Rights(1 << 6);
-    pub const EXECUTE: Rights = Rights(1 << 7);
-    pub const USAGE: Rights = Rights(1 << 8);
-    pub const CREATE: Rights = Rights(1 << 9);
-    pub const TEMPORARY: Rights = Rights(1 << 10);
-    pub const CONNECT: Rights = Rights(1 << 11);
+impl PrivilegeSet {
+    pub const NONE: PrivilegeSet = PrivilegeSet(0);
+    pub const INSERT: PrivilegeSet = PrivilegeSet(1);
+    pub const SELECT: PrivilegeSet = PrivilegeSet(1 << 1);
+    pub const UPDATE: PrivilegeSet = PrivilegeSet(1 << 2);
+    pub const DELETE: PrivilegeSet = PrivilegeSet(1 << 3);
+    pub const TRUNCATE: PrivilegeSet = PrivilegeSet(1 << 4);
+    pub const REFERENCES: PrivilegeSet = PrivilegeSet(1 << 5);
+    pub const TRIGGER: PrivilegeSet = PrivilegeSet(1 << 6);
+    pub const EXECUTE: PrivilegeSet = PrivilegeSet(1 << 7);
+    pub const USAGE: PrivilegeSet = PrivilegeSet(1 << 8);
+    pub const CREATE: PrivilegeSet = PrivilegeSet(1 << 9);
+    pub const TEMPORARY: PrivilegeSet = PrivilegeSet(1 << 10);
+    pub const CONNECT: PrivilegeSet = PrivilegeSet(1 << 11);
     /// The privileges that can be granted on both tables and columns.
-    pub const OF_COLUMNS: Rights =
-        Rights(Rights::INSERT.0 | Rights::SELECT.0 | Rights::UPDATE.0 | Rights::REFERENCES.0);
+    pub const COLUMN_PRIVILEGES: PrivilegeSet = PrivilegeSet(
+        PrivilegeSet::INSERT.0 | PrivilegeSet::SELECT.0 | PrivilegeSet::UPDATE.0 | PrivilegeSet::REFERENCES.0,
+    );
 
     /// Returns the privilege at index `n` of [`KNOWN`].
-    pub const fn nth(n: usize) -> Rights {
-        Rights(1 << n)
+    pub const fn nth(n: usize) -> PrivilegeSet {
+        PrivilegeSet(1 << n)
     }
 
     /// Returns the privilege for a keyword. The obsolete keyword RULE yields the empty set.
-    pub fn named(word: &str) -> Option<Rights> {
+    pub fn named(word: &str) -> Option<PrivilegeSet> {
         match word.to_ascii_uppercase().as_str() {
-            "TEMP" => Some(Rights::TEMPORARY),
-            "RULE" => Some(Rights::NONE),
-            word => KNOWN.iter().position(|(_, known)| *known == word).map(Rights::nth),
+            "TEMP" => Some(PrivilegeSet::TEMPORARY),
+            "RULE" => Some(PrivilegeSet::NONE),
+            word => PRIVILEGE_NAMES.iter().position(|(_, known)| *known == word).map(PrivilegeSet::nth),
         }
     }
 
@@ -59,12 +60,12 @@ impl Rights {
     }
 
     /// Whether the set contains all privileges in `other`.
-    pub const fn has(self, other: Rights) -> bool {
+    pub const fn has(self, other: PrivilegeSet) -> bool {
         self.0 & other.0 == other.0
     }
 
-    pub const fn without(self, other: Rights) -> Rights {
-        Rights(self.0 & !other.0)
+    pub const fn without(self, other: PrivilegeSet) -> PrivilegeSet {
+        PrivilegeSet(self.0 & !other.0)
     }
 
     pub const fn count(self) -> u32 {
@@ -72,43 +73,43 @@ impl Rights {
     }
 
     /// Iterates over the individual privileges in the set.
-    pub fn each(self) -> impl Iterator<Item = Rights> {
-        (0..KNOWN.len()).map(Rights::nth).filter(move |one| self.has(*one))
+    pub fn each(self) -> impl Iterator<Item = PrivilegeSet> {
+        (0..PRIVILEGE_NAMES.len()).map(PrivilegeSet::nth).filter(move |one| self.has(*one))
     }
 
     /// Returns the keyword of a single privilege.
-    pub fn word(self) -> &'static str {
-        KNOWN.get(self.0.trailing_zeros() as usize).map_or("", |(_, word)| word)
+    pub fn keyword(self) -> &'static str {
+        PRIVILEGE_NAMES.get(self.0.trailing_zeros() as usize).map_or("", |(_, word)| word)
     }
 }
 
-impl BitOr for Rights {
-    type Output = Rights;
+impl BitOr for PrivilegeSet {
+    type Output = PrivilegeSet;
 
-    fn bitor(self, other: Rights) -> Rights {
-        Rights(self.0 | other.0)
+    fn bitor(self, other: PrivilegeSet) -> PrivilegeSet {
+        PrivilegeSet(self.0 | other.0)
     }
 }
 
-impl BitAnd for Rights {
-    type Output = Rights;
+impl BitAnd for PrivilegeSet {
+    type Output = PrivilegeSet;
 
-    fn bitand(self, other: Rights) -> Rights {
-        Rights(self.0 & other.0)
+    fn bitand(self, other: PrivilegeSet) -> PrivilegeSet {
+        PrivilegeSet(self.0 & other.0)
     }
 }
 
-impl Not for Rights {
-    type Output = Rights;
+impl Not for PrivilegeSet {
+    type Output = PrivilegeSet;
 
-    fn not(self) -> Rights {
-        Rights(!self.0)
+    fn not(self) -> PrivilegeSet {
+        PrivilegeSet(!self.0)
     }
 }
 
 /// The kind of object on which privileges can be granted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
+pub enum AclObjectKind {
     Column,
     /// A table or view.
     Table,
@@ -122,49 +123,49 @@ pub enum Kind {
     LargeObject,
 }
 
-impl Kind {
+impl AclObjectKind {
     /// Returns all privileges that apply to this kind of object.
-    pub const fn rights(self) -> Rights {
-        use Rights as R;
-        Rights(match self {
-            Kind::Column => R::OF_COLUMNS.0,
-            Kind::Table => R::OF_COLUMNS.0 | R::DELETE.0 | R::TRUNCATE.0 | R::TRIGGER.0,
-            Kind::Sequence => R::SELECT.0 | R::UPDATE.0 | R::USAGE.0,
-            Kind::Database => R::CREATE.0 | R::TEMPORARY.0 | R::CONNECT.0,
-            Kind::Routine => R::EXECUTE.0,
-            Kind::Language | Kind::Type => R::USAGE.0,
-            Kind::Schema => R::USAGE.0 | R::CREATE.0,
-            Kind::LargeObject => R::SELECT.0 | R::UPDATE.0,
+    pub const fn all_privileges(self) -> PrivilegeSet {
+        use PrivilegeSet as R;
+        PrivilegeSet(match self {
+            AclObjectKind::Column => R::COLUMN_PRIVILEGES.0,
+            AclObjectKind::Table => R::COLUMN_PRIVILEGES.0 | R::DELETE.0 | R::TRUNCATE.0 | R::TRIGGER.0,
+            AclObjectKind::Sequence => R::SELECT.0 | R::UPDATE.0 | R::USAGE.0,
+            AclObjectKind::Database => R::CREATE.0 | R::TEMPORARY.0 | R::CONNECT.0,
+            AclObjectKind::Routine => R::EXECUTE.0,
+            AclObjectKind::Language | AclObjectKind::Type => R::USAGE.0,
+            AclObjectKind::Schema => R::USAGE.0 | R::CREATE.0,
+            AclObjectKind::LargeObject => R::SELECT.0 | R::UPDATE.0,
         })
     }
 
     /// Returns the privileges that PUBLIC has by default on a new object of this kind.
-    pub(crate) const fn of_everybody(self) -> Rights {
+    pub(crate) const fn public_defaults(self) -> PrivilegeSet {
         match self {
-            Kind::Database => Rights(Rights::TEMPORARY.0 | Rights::CONNECT.0),
-            Kind::Routine => Rights::EXECUTE,
-            Kind::Language | Kind::Type => Rights::USAGE,
-            _ => Rights::NONE,
+            AclObjectKind::Database => PrivilegeSet(PrivilegeSet::TEMPORARY.0 | PrivilegeSet::CONNECT.0),
+            AclObjectKind::Routine => PrivilegeSet::EXECUTE,
+            AclObjectKind::Language | AclObjectKind::Type => PrivilegeSet::USAGE,
+            _ => PrivilegeSet::NONE,
         }
     }
 
     /// Returns the letter used by `pg_default_acl` and `acldefault`.
     pub const fn letter(self) -> &'static str {
         match self {
-            Kind::Column => "c",
-            Kind::Table => "r",
-            Kind::Sequence => "S",
-            Kind::Database => "d",
-            Kind::Routine => "f",
-            Kind::Language => "l",
-            Kind::Schema => "n",
-            Kind::Type => "T",
-            Kind::LargeObject => "L",
+            AclObjectKind::Column => "c",
+            AclObjectKind::Table => "r",
+            AclObjectKind::Sequence => "S",
+            AclObjectKind::Database => "d",
+            AclObjectKind::Routine => "f",
+            AclObjectKind::Language => "l",
+            AclObjectKind::Schema => "n",
+            AclObjectKind::Type => "T",
+            AclObjectKind::LargeObject => "L",
         }
     }
 
-    pub fn of_letter(letter: &str) -> Option<Kind> {
-        use Kind as K;
+    pub fn from_letter(letter: &str) -> Option<AclObjectKind> {
+        use AclObjectKind as K;
         let of_databases = [K::Database, K::Language, K::Schema, K::LargeObject];
         let mut all = [K::Column, K::Table, K::Sequence, K::Routine, K::Type].into_iter().chain(of_databases);
         // `acldefault` uses a lower-case letter for sequences.

@@ -10,11 +10,11 @@ use std::sync::Arc;
 use sextant_values::SqlType;
 use sextant_values::types::ROW_OF;
 
-use super::acl::{Acl, EVERYBODY, Given};
-use super::kinds::{Kind, Rights};
+use super::acl::{Acl, AclItem, PUBLIC_GRANTEE};
+use super::kinds::{AclObjectKind, PrivilegeSet};
 use super::role::{DATABASE_OWNER, SUPERUSER};
-use crate::model::{CatalogView, PUBLIC, Relation, SequenceInfo};
-use crate::objects::comment::{Commented, Place, is_shared};
+use crate::model::{CatalogSnapshot, PUBLIC, Relation, SequenceInfo};
+use crate::objects::comment::{ObjectAddress, ObjectKey, is_shared};
 use crate::objects::types::TypeInfo;
 use crate::{FIRST_USER_OID, system_tables};
 
@@ -27,23 +27,23 @@ const WRITE_ALL_DATA: u32 = 6182;
 const SECRET: [u32; 3] = [1260, 2613, 12_005];
 
 /// The key of a default privileges entry: the creating role, the schema (0 for any) and the object kind.
-pub type DefaultPlace = (u32, u32, Kind);
+pub type DefaultAclKey = (u32, u32, AclObjectKind);
 
 /// The owners, ACLs and default privileges in a catalog.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Ownership {
     /// The explicitly stored owners, by system table OID and object OID. Other objects belong to the bootstrap superuser.
     owners: HashMap<(u32, u32), u32>,
-    acls: BTreeMap<Place, Arc<Acl>>,
-    defaults: BTreeMap<DefaultPlace, Arc<Acl>>,
+    acls: BTreeMap<ObjectKey, Arc<Acl>>,
+    defaults: BTreeMap<DefaultAclKey, Arc<Acl>>,
 }
 
 /// A change to owners, ACLs or default privileges.
 #[derive(Debug, Clone)]
 pub(crate) enum OwnershipChange {
     /// Sets an object's owner, where 0 means no stored owner, and its ACL.
-    Object(Place, u32, Option<Arc<Acl>>),
-    Default(DefaultPlace, Option<Arc<Acl>>),
+    Object(ObjectKey, u32, Option<Arc<Acl>>),
+    Default(DefaultAclKey, Option<Arc<Acl>>),
 }
 
 impl Ownership {
@@ -66,7 +66,7 @@ impl Ownership {
     }
 
     /// Copies the owners and ACLs of shared objects from another database's catalog.
-    pub(crate) fn share(&mut self, other: &Ownership) {
+    pub(crate) fn copy_shared_from(&mut self, other: &Ownership) {
         self.owners.retain(|(class, _), _| !is_shared(*class));
         self.acls.retain(|(class, ..), _| !is_shared(*class));
         self.owners.extend(other.owners.iter().filter(|((class, _), _)| is_shared(*class)));
@@ -77,23 +77,28 @@ impl Ownership {
 
 /// Returns the ACL of a schema on which PUBLIC has USAGE.
 fn open(owner: u32) -> Acl {
-    let everybody = Given { to: EVERYBODY, by: owner, rights: Rights::USAGE, options: Rights::NONE };
-    Acl::usual(Kind::Schema, owner).and(&Acl(vec![everybody]))
+    let everybody = AclItem {
+        grantee: PUBLIC_GRANTEE,
+        grantor: owner,
+        privileges: PrivilegeSet::USAGE,
+        grant_options: PrivilegeSet::NONE,
+    };
+    Acl::default_for(AclObjectKind::Schema, owner).merged_with(&Acl(vec![everybody]))
 }
 
-impl Commented {
+impl ObjectAddress {
     /// Returns the address of the whole relation for a column, and any other address unchanged.
-    fn whole(self) -> Commented {
+    fn whole(self) -> ObjectAddress {
         match self {
-            Commented::Relation(oid, _) => Commented::Relation(oid, 0),
+            ObjectAddress::Relation(oid, _) => ObjectAddress::Relation(oid, 0),
             other => other,
         }
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     /// Returns the table or domain that a constraint, policy or trigger belongs to. Any other address is returned unchanged.
-    pub fn holder(&self, on: Commented) -> Commented {
+    pub fn containing_object(&self, on: ObjectAddress) -> ObjectAddress {
         let has = |relation: &&Relation, oid: u32| match relation {
             Relation::Table(table) => {
                 let keys = table.indexes.iter().map(|index| index.oid);
@@ -104,80 +109,80 @@ impl CatalogView {
             _ => false,
         };
         match on {
-            Commented::Constraint(oid) => match self.relations().find(|relation| has(relation, oid)) {
-                Some(table) => Commented::Relation(table.oid(), 1),
+            ObjectAddress::Constraint(oid) => match self.relations().find(|relation| has(relation, oid)) {
+                Some(table) => ObjectAddress::Relation(table.oid(), 1),
                 None => {
                     let checks = |info: &&Arc<TypeInfo>| {
                         info.domain().is_some_and(|domain| domain.checks.iter().any(|check| check.oid == oid))
                     };
-                    self.types().find(checks).map_or(on, |info| Commented::Type(info.oid))
+                    self.types().find(checks).map_or(on, |info| ObjectAddress::Type(info.oid))
                 }
             },
-            Commented::Policy(oid) => {
+            ObjectAddress::Policy(oid) => {
                 let policy = self.policies().find(|policy| policy.oid == oid);
-                policy.map_or(on, |policy| Commented::Relation(policy.table, 1))
+                policy.map_or(on, |policy| ObjectAddress::Relation(policy.table, 1))
             }
-            Commented::Trigger(oid) => {
+            ObjectAddress::Trigger(oid) => {
                 let trigger = self.triggers().find(|trigger| trigger.oid == oid);
-                trigger.map_or(on, |trigger| Commented::Relation(trigger.relation, 1))
+                trigger.map_or(on, |trigger| ObjectAddress::Relation(trigger.relation, 1))
             }
             _ => on,
         }
     }
 
     /// Returns the owner of an object. An index has the owner of its table.
-    pub fn owner_of(&self, on: Commented) -> u32 {
+    pub fn owner_of(&self, on: ObjectAddress) -> u32 {
         let on = match on.whole() {
-            Commented::Relation(oid, _) => match self.relation(oid) {
-                Some(Relation::Index(index)) => Commented::Relation(index.table, 0),
+            ObjectAddress::Relation(oid, _) => match self.relation(oid) {
+                Some(Relation::Index(index)) => ObjectAddress::Relation(index.table, 0),
                 // A composite type also counts as a relation.
-                None if self.type_info(oid).is_some() => Commented::Type(oid),
-                _ => Commented::Relation(oid, 0),
+                None if self.type_info(oid).is_some() => ObjectAddress::Type(oid),
+                _ => ObjectAddress::Relation(oid, 0),
             },
             // An array type has the owner of its element type, and a row type that of its relation.
-            Commented::Type(oid) => {
+            ObjectAddress::Type(oid) => {
                 let of = SqlType::of(oid).element().map_or(oid, |element| element.oid);
                 match of.checked_sub(ROW_OF) {
-                    Some(relation) => return self.owner_of(Commented::Relation(relation, 0)),
-                    None => Commented::Type(of),
+                    Some(relation) => return self.owner_of(ObjectAddress::Relation(relation, 0)),
+                    None => ObjectAddress::Type(of),
                 }
             }
             other => other,
         };
-        let (class, oid, _) = on.place();
+        let (class, oid, _) = on.object_key();
         match self.ownership.owners.get(&(class, oid)) {
             Some(owner) => *owner,
-            None if on.place() == Commented::Schema(PUBLIC).place() => DATABASE_OWNER,
+            None if on.object_key() == ObjectAddress::Schema(PUBLIC).object_key() => DATABASE_OWNER,
             None => SUPERUSER,
         }
     }
 
     /// Returns an object's stored owner, or 0 if none is stored.
-    pub(crate) fn owner_kept(&self, (class, oid, part): Place) -> u32 {
+    pub(crate) fn stored_owner(&self, (class, oid, part): ObjectKey) -> u32 {
         let owner = self.ownership.owners.get(&(class, oid)).filter(|_| part == 0);
         owner.copied().unwrap_or_default()
     }
 
     /// Whether an ACL is stored under exactly this key.
-    pub(crate) fn has_acl(&self, place: Place) -> bool {
+    pub(crate) fn has_acl(&self, place: ObjectKey) -> bool {
         self.ownership.acls.contains_key(&place)
     }
 
     /// Returns an object's explicit ACL, or `None` if it has only the default privileges.
-    pub fn acl_kept(&self, place: Place) -> Option<Cow<'_, Acl>> {
+    pub fn explicit_acl(&self, place: ObjectKey) -> Option<Cow<'_, Acl>> {
         if let Some(acl) = self.ownership.acls.get(&place) {
             return Some(Cow::Borrowed(acl));
         }
         let (class, schema, _) = place;
         let is_open = class == system_tables::PG_NAMESPACE.oid && self.is_open(schema);
-        is_open.then(|| Cow::Owned(open(self.owner_of(Commented::Schema(schema)))))
+        is_open.then(|| Cow::Owned(open(self.owner_of(ObjectAddress::Schema(schema)))))
     }
 
     /// Returns the ACLs that a new database starts with.
-    pub fn initial_acls(&self) -> Vec<(Commented, Acl)> {
+    pub fn initial_acls(&self) -> Vec<(ObjectAddress, Acl)> {
         let schemas = self.namespaces().map(|(_, schema)| schema).filter(|schema| self.is_open(*schema));
         let owner = |schema: u32| if schema == PUBLIC { DATABASE_OWNER } else { SUPERUSER };
-        schemas.map(|schema| (Commented::Schema(schema), open(owner(schema)))).collect()
+        schemas.map(|schema| (ObjectAddress::Schema(schema), open(owner(schema)))).collect()
     }
 
     /// Whether this is a system schema or the public schema, on which PUBLIC has USAGE.
@@ -186,9 +191,9 @@ impl CatalogView {
     }
 
     /// Returns an object's effective ACL, which is the built-in default if it has no explicit one.
-    pub fn acl_of(&self, on: Commented, kind: Kind) -> Cow<'_, Acl> {
-        let kept = self.acl_kept(on.place());
-        kept.unwrap_or_else(|| Cow::Owned(Acl::usual(kind, self.owner_of(on))))
+    pub fn acl_of(&self, on: ObjectAddress, kind: AclObjectKind) -> Cow<'_, Acl> {
+        let kept = self.explicit_acl(on.object_key());
+        kept.unwrap_or_else(|| Cow::Owned(Acl::default_for(kind, self.owner_of(on))))
     }
 
     /// Whether `role` has the privileges of the role `of`. The database's owner has those of pg_database_owner.
@@ -199,7 +204,7 @@ impl CatalogView {
     }
 
     /// Whether a sequence belongs to an identity column. Any role that may insert into the table may use it.
-    pub fn is_of_identity(&self, sequence: &SequenceInfo) -> bool {
+    pub fn is_identity_sequence(&self, sequence: &SequenceInfo) -> bool {
         let column = |(table, number): (u32, i16)| {
             let n = usize::try_from(number - 1).ok()?;
             self.table(table)?.columns.get(n)?.identity
@@ -208,36 +213,36 @@ impl CatalogView {
     }
 
     /// Whether a role has the privileges of an object's owner, or is a superuser.
-    pub fn owns(&self, role: u32, on: Commented) -> bool {
+    pub fn owns(&self, role: u32, on: ObjectAddress) -> bool {
         self.is_superuser(role) || self.inherits(role, self.owner_of(on))
     }
 
     /// Returns the privileges that a role has on an object.
-    pub fn rights(&self, role: u32, on: Commented) -> Rights {
+    pub fn privileges_on(&self, role: u32, on: ObjectAddress) -> PrivilegeSet {
         if self.is_superuser(role) {
-            return !Rights::NONE;
+            return !PrivilegeSet::NONE;
         }
         let inherits = |role: u32, of: u32| self.inherits(role, of);
-        let kind = self.kind_of(on);
-        let mut held = self.acl_of(on, kind).held(role, &inherits);
+        let kind = self.acl_object_kind(on);
+        let mut held = self.acl_of(on, kind).privileges_of(role, &inherits);
         match on {
             // System relations are read-only, and all roles may read those without sensitive data.
-            Commented::Relation(oid, 0) if oid < FIRST_USER_OID => {
+            ObjectAddress::Relation(oid, 0) if oid < FIRST_USER_OID => {
                 let may_read = !SECRET.contains(&oid) || self.has_privs_of(role, READ_ALL_DATA);
-                held = if may_read { Rights::SELECT } else { Rights::NONE };
+                held = if may_read { PrivilegeSet::SELECT } else { PrivilegeSet::NONE };
             }
-            Commented::Relation(_, 0) => {
+            ObjectAddress::Relation(_, 0) => {
                 if self.has_privs_of(role, READ_ALL_DATA) {
-                    held = held | Rights::SELECT;
+                    held = held | PrivilegeSet::SELECT;
                 }
                 if self.has_privs_of(role, WRITE_ALL_DATA) {
-                    held = held | Rights::INSERT | Rights::UPDATE | Rights::DELETE;
+                    held = held | PrivilegeSet::INSERT | PrivilegeSet::UPDATE | PrivilegeSet::DELETE;
                 }
             }
-            Commented::Schema(_)
+            ObjectAddress::Schema(_)
                 if self.has_privs_of(role, READ_ALL_DATA) || self.has_privs_of(role, WRITE_ALL_DATA) =>
             {
-                held = held | Rights::USAGE;
+                held = held | PrivilegeSet::USAGE;
             }
             _ => {}
         }
@@ -245,69 +250,69 @@ impl CatalogView {
     }
 
     /// Returns the privileges on an object that a role may grant to others.
-    pub fn rights_to_give(&self, role: u32, on: Commented) -> Rights {
+    pub fn grantable_privileges(&self, role: u32, on: ObjectAddress) -> PrivilegeSet {
         let inherits = |role: u32, of: u32| self.inherits(role, of);
-        self.acl_of(on, self.kind_of(on)).held_to_give(role, self.owner_of(on), &inherits)
+        self.acl_of(on, self.acl_object_kind(on)).grant_options_of(role, self.owner_of(on), &inherits)
     }
 
     /// Returns the object kind that determines which privileges apply to an object.
-    pub fn kind_of(&self, on: Commented) -> Kind {
+    pub fn acl_object_kind(&self, on: ObjectAddress) -> AclObjectKind {
         match on {
-            Commented::Relation(oid, 0) => match self.relation(oid) {
-                Some(Relation::Sequence(_)) => Kind::Sequence,
-                _ => Kind::Table,
+            ObjectAddress::Relation(oid, 0) => match self.relation(oid) {
+                Some(Relation::Sequence(_)) => AclObjectKind::Sequence,
+                _ => AclObjectKind::Table,
             },
-            Commented::Relation(..) => Kind::Column,
-            Commented::Schema(_) => Kind::Schema,
-            Commented::Routine(_) => Kind::Routine,
-            Commented::Database(_) => Kind::Database,
-            Commented::Language(_) => Kind::Language,
-            Commented::LargeObject(_) => Kind::LargeObject,
-            Commented::Type(_)
-            | Commented::Constraint(_)
-            | Commented::Trigger(_)
-            | Commented::Policy(_)
-            | Commented::Extension(..)
-            | Commented::Statistics(..)
-            | Commented::EventTrigger(_)
-            | Commented::KeptEventTrigger(_)
-            | Commented::Collation(_)
-            | Commented::KeptCollation(..)
-            | Commented::Locale(_)
-            | Commented::KeyState(..)
-            | Commented::TriggerState(..)
-            | Commented::OfIndex(_)
-            | Commented::Role(_) => Kind::Type,
+            ObjectAddress::Relation(..) => AclObjectKind::Column,
+            ObjectAddress::Schema(_) => AclObjectKind::Schema,
+            ObjectAddress::Routine(_) => AclObjectKind::Routine,
+            ObjectAddress::Database(_) => AclObjectKind::Database,
+            ObjectAddress::Language(_) => AclObjectKind::Language,
+            ObjectAddress::LargeObject(_) => AclObjectKind::LargeObject,
+            ObjectAddress::Type(_)
+            | ObjectAddress::Constraint(_)
+            | ObjectAddress::Trigger(_)
+            | ObjectAddress::Policy(_)
+            | ObjectAddress::Extension(..)
+            | ObjectAddress::Statistics(..)
+            | ObjectAddress::EventTrigger(_)
+            | ObjectAddress::EventTriggerDefinition(_)
+            | ObjectAddress::Collation(_)
+            | ObjectAddress::CollationDefinition(..)
+            | ObjectAddress::Locale(_)
+            | ObjectAddress::ForeignKeyState(..)
+            | ObjectAddress::TriggerState(..)
+            | ObjectAddress::IndexCollations(_)
+            | ObjectAddress::Role(_) => AclObjectKind::Type,
         }
     }
 
     /// Returns the attribute numbers of a relation's columns that have an ACL.
-    pub fn columns_given(&self, relation: u32) -> impl Iterator<Item = i32> {
+    pub fn columns_with_acl(&self, relation: u32) -> impl Iterator<Item = i32> {
         let class = system_tables::PG_CLASS.oid;
         let all = (class, relation, 1)..=(class, relation, i32::MAX);
         self.ownership.acls.range(all).map(|((.., column), _)| *column)
     }
 
     /// Returns the ACL that ALTER DEFAULT PRIVILEGES stored under this key.
-    pub fn default_acl(&self, place: DefaultPlace) -> Option<&Arc<Acl>> {
+    pub fn default_acl(&self, place: DefaultAclKey) -> Option<&Arc<Acl>> {
         self.ownership.defaults.get(&place)
     }
 
     /// Returns all entries stored by ALTER DEFAULT PRIVILEGES.
-    pub fn default_acls(&self) -> impl Iterator<Item = (&DefaultPlace, &Arc<Acl>)> {
+    pub fn default_acls(&self) -> impl Iterator<Item = (&DefaultAclKey, &Arc<Acl>)> {
         self.ownership.defaults.iter()
     }
 
     /// Returns the ACL for a new object of `owner` under ALTER DEFAULT PRIVILEGES, or `None` if it equals the built-in default.
-    pub(crate) fn acl_of_new(&self, owner: u32, namespace: u32, kind: Kind) -> Option<Acl> {
+    pub(crate) fn acl_for_new_object(&self, owner: u32, namespace: u32, kind: AclObjectKind) -> Option<Acl> {
         let everywhere = self.default_acl((owner, 0, kind));
         let here = self.default_acl((owner, namespace, kind)).filter(|_| namespace != 0);
         if everywhere.is_none() && here.is_none() {
             return None;
         }
-        let usual = Acl::usual(kind, owner);
+        let usual = Acl::default_for(kind, owner);
         let acl = everywhere.map_or_else(|| usual.clone(), |acl| Acl::clone(acl));
-        let acl = here.map_or_else(|| acl.clone(), |here| acl.and(here)).sorted();
+        let acl = here.map_or_else(|| acl.clone(), |here| acl.merged_with(here)).sorted();
         (acl != usual.sorted()).then_some(acl)
     }
 
@@ -317,7 +322,7 @@ impl CatalogView {
     }
 
     /// Returns every stored ACL with its object's key.
-    pub fn acls(&self) -> impl Iterator<Item = (&Place, &Arc<Acl>)> {
+    pub fn acls(&self) -> impl Iterator<Item = (&ObjectKey, &Arc<Acl>)> {
         self.ownership.acls.iter()
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sextant_values::Datum;
 
-use crate::model::CatalogView;
+use crate::model::CatalogSnapshot;
 use crate::rows::Row;
 use crate::system_tables::SystemRow;
 use crate::{FIRST_USER_OID, system_tables};
@@ -75,7 +75,7 @@ pub struct Membership {
 }
 
 /// The key of per-role settings: the database OID (0 for all) and the role OID (0 for all).
-pub type SettingsPlace = (u32, u32);
+pub type RoleSettingsKey = (u32, u32);
 
 /// The roles, memberships and per-role settings in a catalog.
 #[derive(Debug, Clone, Default)]
@@ -85,7 +85,7 @@ pub(crate) struct Roles {
     /// The memberships, keyed by member OID and role OID.
     memberships: BTreeMap<(u32, u32), Membership>,
     /// The session defaults as `name=value` strings.
-    settings: BTreeMap<SettingsPlace, Vec<String>>,
+    settings: BTreeMap<RoleSettingsKey, Vec<String>>,
 }
 
 /// A change to roles, memberships or per-role settings.
@@ -93,11 +93,11 @@ pub(crate) struct Roles {
 pub(crate) enum RoleChange {
     Put(Arc<RoleInfo>),
     Remove(u32),
-    Join(Membership),
+    Grant(Membership),
     /// Revokes a membership, given the role and the member.
-    Leave(u32, u32),
+    Revoke(u32, u32),
     /// Replaces the settings under a key. An empty list removes them.
-    Settings(SettingsPlace, Vec<String>),
+    Settings(RoleSettingsKey, Vec<String>),
 }
 
 impl RoleInfo {
@@ -139,7 +139,7 @@ impl RoleInfo {
         }
     }
 
-    pub(crate) fn of_row(row: &SystemRow<'_>) -> RoleInfo {
+    pub(crate) fn from_row(row: &SystemRow<'_>) -> RoleInfo {
         RoleInfo {
             oid: row.oid("oid"),
             name: row.text("rolname"),
@@ -183,7 +183,7 @@ impl RoleInfo {
 }
 
 impl Membership {
-    pub(crate) fn of_row(row: &SystemRow<'_>) -> Membership {
+    pub(crate) fn from_row(row: &SystemRow<'_>) -> Membership {
         Membership {
             role: row.oid("roleid"),
             member: row.oid("member"),
@@ -208,7 +208,7 @@ impl Membership {
 }
 
 /// Returns the catalog rows for the predefined roles that a catalog lacks, and for their memberships.
-pub(crate) fn missing(view: &CatalogView) -> Vec<Row> {
+pub(crate) fn missing_predefined_roles(view: &CatalogSnapshot) -> Vec<Row> {
     let lacks = |oid: u32| view.role(oid).is_none();
     let roles = PREDEFINED.iter().filter(|(oid, _)| lacks(*oid));
     let roles = roles.map(|(oid, name)| RoleInfo::predefined(*oid, name).row());
@@ -235,8 +235,8 @@ impl Roles {
                     self.by_name.remove(&old.name);
                 }
             }
-            RoleChange::Join(one) => _ = self.memberships.insert((one.member, one.role), *one),
-            RoleChange::Leave(role, member) => _ = self.memberships.remove(&(*member, *role)),
+            RoleChange::Grant(one) => _ = self.memberships.insert((one.member, one.role), *one),
+            RoleChange::Revoke(role, member) => _ = self.memberships.remove(&(*member, *role)),
             RoleChange::Settings(place, all) if all.is_empty() => _ = self.settings.remove(place),
             RoleChange::Settings(place, all) => _ = self.settings.insert(*place, all.clone()),
         }
@@ -267,7 +267,7 @@ impl Roles {
     }
 }
 
-impl CatalogView {
+impl CatalogSnapshot {
     #[must_use]
     pub fn role(&self, oid: u32) -> Option<&Arc<RoleInfo>> {
         self.roles.by_oid.get(&oid)
@@ -327,12 +327,12 @@ impl CatalogView {
 
     /// Returns the session defaults for a role and database, as `name=value` strings.
     #[must_use]
-    pub fn role_settings(&self, place: SettingsPlace) -> &[String] {
+    pub fn role_settings(&self, place: RoleSettingsKey) -> &[String] {
         self.roles.settings.get(&place).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the session defaults of all roles and databases.
-    pub fn all_role_settings(&self) -> impl Iterator<Item = (SettingsPlace, &[String])> {
+    pub fn all_role_settings(&self) -> impl Iterator<Item = (RoleSettingsKey, &[String])> {
         self.roles.settings.iter().map(|(place, all)| (*place, all.as_slice()))
     }
 }

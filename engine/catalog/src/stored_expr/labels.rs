@@ -51,7 +51,7 @@ pub fn query_has_literal(query: &Query, value: &str) -> bool {
 
 /// Returns a stored expression with an enum label renamed. A matching literal may be the label or a plain string, so the
 /// combinations are tried until `same` confirms that the new text has the old meaning.
-pub fn relabelled(text: &str, from: &str, to: &str, same: &dyn Fn(&str) -> bool) -> Option<String> {
+pub fn rename_enum_label(text: &str, from: &str, to: &str, same: &dyn Fn(&str) -> bool) -> Option<String> {
     let expr = super::expression(text).ok()?;
     // Bit n of `chosen` selects the nth matching literal.
     let written = |chosen: u32| {
@@ -84,7 +84,7 @@ mod tests {
         let text = "note <> 'ok' AND mood IN ('ok', 'sad')";
         let wanted = "note <> 'ok' AND mood IN ('it''s fine', 'sad')";
         assert!(has_literal(text, "ok") && !has_literal(text, "mood"));
-        assert_eq!(relabelled(text, "ok", "it's fine", &|new| new == wanted).as_deref(), Some(wanted));
-        assert_eq!(relabelled(text, "ok", "fine", &|_| false), None);
+        assert_eq!(rename_enum_label(text, "ok", "it's fine", &|new| new == wanted).as_deref(), Some(wanted));
+        assert_eq!(rename_enum_label(text, "ok", "fine", &|_| false), None);
     }
 }

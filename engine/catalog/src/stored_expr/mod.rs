@@ -16,16 +16,16 @@ pub mod rename;
 mod spellings;
 pub mod stored;
 
-pub use labels::{has_literal, query_has_literal, relabelled};
+pub use labels::{has_literal, query_has_literal, rename_enum_label};
 pub use rename::{Renaming, rename};
 use sextant_parser::ast::{Expr, ExprKind, FunctionCall, Literal, ObjectName, Query, Statement, TypeName};
 use sextant_parser::{Node, SyntaxError, walk_expression, walk_query, walk_statement};
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog};
-pub use spellings::Spellings;
+pub use spellings::BinderResolutions;
 pub(crate) use stored::query_from_stored;
 pub use stored::{from_stored, to_stored};
 
-use crate::Names;
+use crate::NameResolver;
 
 /// The pseudo-schema of types that are named by OID.
 const BY_OID: &str = "pg_type";
@@ -81,27 +81,27 @@ pub fn selects_field(text: &str, name: &str) -> bool {
 }
 
 /// Returns the OID-based name by which stored text refers to a routine.
-pub fn name_of_routine(oid: u32) -> Vec<String> {
+pub fn stored_routine_name(oid: u32) -> Vec<String> {
     vec![ROUTINE_BY_OID.to_owned(), oid.to_string()]
 }
 
 /// Returns the routine OID in an OID-based name from stored text.
-pub fn routine_of_name(name: &ObjectName) -> Option<u32> {
+pub fn routine_oid_in_name(name: &ObjectName) -> Option<u32> {
     if name.schema() == Some(ROUTINE_BY_OID) { name.name().parse().ok() } else { None }
 }
 
 /// Returns the collation OID in an OID-based name from stored text.
-pub fn collation_of_name(name: &ObjectName) -> Option<u32> {
+pub fn collation_oid_in_name(name: &ObjectName) -> Option<u32> {
     if name.schema() == Some(COLLATION_BY_OID) { name.name().parse().ok() } else { None }
 }
 
 /// Whether stored text refers to the collation `oid`.
-pub fn names_collation(text: &str, oid: u32) -> bool {
+pub fn references_collation(text: &str, oid: u32) -> bool {
     text.contains(&format!("{COLLATION_BY_OID}.\"{oid}\""))
 }
 
 /// Whether stored text calls the routine `oid`.
-pub fn names_routine(text: &str, oid: u32) -> bool {
+pub fn references_routine(text: &str, oid: u32) -> bool {
     text.contains(&format!("{ROUTINE_BY_OID}.\"{oid}\""))
 }
 
@@ -110,17 +110,17 @@ pub fn names_routine(text: &str, oid: u32) -> bool {
 const RELATION_BY_OID: &str = "pg_class.";
 
 /// Returns the relation OID in a pseudo-schema name from stored text.
-pub fn relation_of_schema(schema: &str) -> Option<u32> {
+pub fn relation_oid_in_schema(schema: &str) -> Option<u32> {
     schema.strip_prefix(RELATION_BY_OID)?.parse().ok()
 }
 
 /// Whether stored text refers to the relation `oid` through its pseudo-schema.
-pub fn names_relation(text: &str, oid: u32) -> bool {
+pub fn references_relation(text: &str, oid: u32) -> bool {
     text.contains(&format!("\"{RELATION_BY_OID}{oid}\""))
 }
 
 /// Callbacks that resolve the names in a definition to OIDs before it is stored.
-pub struct Meanings<'a> {
+pub struct OidResolvers<'a> {
     /// Resolves a type name, if the type is user-defined.
     pub ty: &'a dyn Fn(&TypeName) -> SqlResult<Option<u32>>,
     /// Resolves a relation name in a string literal, as in `nextval('s')`.
@@ -130,17 +130,17 @@ pub struct Meanings<'a> {
     pub relation: &'a dyn Fn(&ObjectName) -> Option<u32>,
     /// Resolves a collation name, if the collation is user-defined.
     pub collation: &'a dyn Fn(&ObjectName) -> Option<u32>,
-    pub spellings: Option<&'a Spellings>,
+    pub spellings: Option<&'a BinderResolutions>,
 }
 
-impl Meanings<'_> {
+impl OidResolvers<'_> {
     /// Replaces the object name at a node with its OID-based form.
     fn keep(&self, mut node: Node<'_>, result: &mut SqlResult<()>) {
         if result.is_err() {
             return;
         }
         if let Some(spellings) = self.spellings {
-            spellings.respell(&mut node);
+            spellings.normalize_literal(&mut node);
         }
         match node {
             Node::Type(ty) => match (self.ty)(ty) {
@@ -152,7 +152,7 @@ impl Meanings<'_> {
                 if let ExprKind::Call(call) = &mut expr.kind
                     && let Some(oid) = (self.routine)(call)
                 {
-                    call.name.parts = name_of_routine(oid);
+                    call.name.parts = stored_routine_name(oid);
                 }
                 if let ExprKind::Collate { collation, .. } = &mut expr.kind
                     && let Some(oid) = (self.collation)(collation)
@@ -175,59 +175,59 @@ impl Meanings<'_> {
 }
 
 /// Returns the text to store for an expression, with objects named by OID.
-pub fn text_of(expr: &Expr, meanings: &Meanings<'_>) -> SqlResult<String> {
+pub fn text_of(expr: &Expr, meanings: &OidResolvers<'_>) -> SqlResult<String> {
     let (mut expr, mut result) = (expr.clone(), Ok(()));
     walk_expression(&mut expr, &mut |node| meanings.keep(node, &mut result));
     result.map(|()| expr.to_string())
 }
 
 /// Returns the text to store for a query, with objects named by OID.
-pub fn query_text_of(query: &Query, meanings: &Meanings<'_>) -> SqlResult<String> {
+pub fn query_text_of(query: &Query, meanings: &OidResolvers<'_>) -> SqlResult<String> {
     let (mut query, mut result) = (query.clone(), Ok(()));
     walk_query(&mut query, &mut |node| meanings.keep(node, &mut result));
     result.map(|()| query.to_string())
 }
 
 /// Returns the text to store for a data-modifying statement, with objects named by OID.
-pub fn statement_text_of(statement: &Statement, meanings: &Meanings<'_>) -> SqlResult<String> {
+pub fn statement_text_of(statement: &Statement, meanings: &OidResolvers<'_>) -> SqlResult<String> {
     let (mut statement, mut result) = (statement.clone(), Ok(()));
     walk_statement(&mut statement, &mut |node| meanings.keep(node, &mut result));
     result.map(|()| statement.to_string())
 }
 
 /// Replaces the OID-based names in an expression with the objects' current names.
-pub fn with_names(expr: &mut Expr, names: &Names<'_>) {
+pub fn with_names(expr: &mut Expr, names: &NameResolver<'_>) {
     walk_expression(expr, &mut |node| name_node(node, names));
 }
 
 /// Replaces the OID-based names in a query with the objects' current names.
-pub fn query_with_names(query: &mut Query, names: &Names<'_>) {
+pub fn query_with_names(query: &mut Query, names: &NameResolver<'_>) {
     walk_query(query, &mut |node| name_node(node, names));
 }
 
-fn name_node(node: Node<'_>, names: &Names<'_>) {
+fn name_node(node: Node<'_>, names: &NameResolver<'_>) {
     let shown = |ty: SqlType, oid: u32| crate::identifiers::split(&names.object_name(ty, oid)?);
     match node {
         Node::Type(ty) => {
-            let oid = type_of_name(&ty.name);
+            let oid = type_oid_in_name(&ty.name);
             if let Some(parts) = oid.and_then(|oid| shown(SqlType::REGTYPE, oid)) {
                 ty.name.parts = parts;
             }
         }
         Node::Expr(Expr { kind: ExprKind::Call(call), .. }) => {
-            let oid = routine_of_name(&call.name);
+            let oid = routine_oid_in_name(&call.name);
             if let Some(parts) = oid.and_then(|oid| shown(SqlType::REGPROC, oid)) {
                 call.name.parts = parts;
             }
         }
         Node::Expr(Expr { kind: ExprKind::Collate { collation, .. }, .. }) => {
-            if let Some(parts) = collation_of_name(collation).and_then(|oid| names.collation_parts(oid)) {
+            if let Some(parts) = collation_oid_in_name(collation).and_then(|oid| names.collation_parts(oid)) {
                 collation.parts = parts;
             }
         }
         Node::Expr(_) => {}
         Node::Relation(name) => {
-            let oid = name.schema().and_then(relation_of_schema);
+            let oid = name.schema().and_then(relation_oid_in_schema);
             if let Some(parts) = oid.and_then(|oid| shown(SqlType::REGCLASS, oid)) {
                 name.parts = parts;
             }
@@ -251,12 +251,12 @@ fn relation_name(expr: &mut Expr) -> Option<&mut String> {
 }
 
 /// Returns the type OID in an OID-based name from stored text.
-pub fn type_of_name(name: &ObjectName) -> Option<u32> {
+pub fn type_oid_in_name(name: &ObjectName) -> Option<u32> {
     if name.schema() == Some(BY_OID) { name.name().parse().ok() } else { None }
 }
 
 /// Whether stored text refers to the type `oid`.
-pub fn names_type(text: &str, oid: u32) -> bool {
+pub fn references_type(text: &str, oid: u32) -> bool {
     text.contains(&format!("{BY_OID}.\"{oid}\""))
 }
 
@@ -266,7 +266,7 @@ mod tests {
 
     #[test]
     fn only_types_of_users_are_written_anew() {
-        let nothing = Meanings {
+        let nothing = OidResolvers {
             ty: &|_| Ok(None),
             literal: &|_| None,
             routine: &|_| None,
@@ -282,11 +282,11 @@ mod tests {
             ("x::double precision + mood(a)", "x::double precision + mood(a)"),
             ("a COLLATE loose < b COLLATE \"C\"", "a COLLATE pg_collation.\"16402\" < b COLLATE \"C\""),
         ] {
-            let kept = text_of(&expression(text).unwrap(), &Meanings { ty: &find, ..nothing }).unwrap();
+            let kept = text_of(&expression(text).unwrap(), &OidResolvers { ty: &find, ..nothing }).unwrap();
             assert_eq!(kept, wanted);
-            assert_eq!(names_type(&kept, 16_400), kept.contains("pg_type"));
-            assert_eq!(names_collation(&kept, 16_402), kept.contains("pg_collation"));
-            assert!(!names_type(&kept, 1640));
+            assert_eq!(references_type(&kept, 16_400), kept.contains("pg_type"));
+            assert_eq!(references_collation(&kept, 16_402), kept.contains("pg_collation"));
+            assert!(!references_type(&kept, 1640));
         }
         let sequence = |name: &str| (name == "s").then_some(16_401);
         for (text, wanted) in [
@@ -295,12 +295,12 @@ mod tests {
             ("nextval('other')", "nextval('other')"),
         ] {
             assert_eq!(
-                text_of(&expression(text).unwrap(), &Meanings { literal: &sequence, ..nothing }).unwrap(),
+                text_of(&expression(text).unwrap(), &OidResolvers { literal: &sequence, ..nothing }).unwrap(),
                 wanted
             );
         }
         let name = |text: &str| sextant_parser::parse_types(text).unwrap().remove(0).name;
-        assert_eq!(type_of_name(&name("pg_type.\"16400\"")), Some(16_400));
-        assert_eq!(type_of_name(&name("\"16400\"")), None);
+        assert_eq!(type_oid_in_name(&name("pg_type.\"16400\"")), Some(16_400));
+        assert_eq!(type_oid_in_name(&name("\"16400\"")), None);
     }
 }

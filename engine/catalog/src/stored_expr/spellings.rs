@@ -8,13 +8,13 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_parser::ast::{At, Expr, ExprKind, Literal, ObjectName, Query};
+use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, Query, SourcePosition};
 use sextant_parser::{Node, walk_query};
 use sextant_values::{Datum, Formatting, SqlType, TypeClass, text_of};
 
 /// The binder's resolutions of the literals and calls in one source text.
 #[derive(Debug, Clone, Default)]
-pub struct Spellings(Arc<Mutex<ByPosition>>);
+pub struct BinderResolutions(Arc<Mutex<ByPosition>>);
 
 /// The resolutions by source position. Each includes the original text, because nodes from other source texts may have the same
 /// position.
@@ -26,14 +26,14 @@ struct ByPosition {
     calls: HashMap<u32, (String, u32)>,
 }
 
-impl Spellings {
+impl BinderResolutions {
     /// Records which user-defined routine a call resolved to.
     pub fn note_call(&self, name: &ObjectName, routine: u32) {
         self.0.lock().calls.insert(name.at.0, (name.name().to_owned(), routine));
     }
 
     /// Returns the routine that a call resolved to, if the call has been bound.
-    pub fn called(&self, name: &ObjectName) -> Option<u32> {
+    pub fn resolved_routine(&self, name: &ObjectName) -> Option<u32> {
         self.0
             .lock()
             .calls
@@ -43,7 +43,7 @@ impl Spellings {
     }
 
     /// Records the value that a date, time, interval or range literal was parsed as.
-    pub fn note(&self, at: At, written: &str, value: &Datum, ty: SqlType) {
+    pub fn note_literal(&self, at: SourcePosition, written: &str, value: &Datum, ty: SqlType) {
         let class = ty.element().unwrap_or(ty).class();
         if matches!(class, TypeClass::DateTime | TypeClass::Timespan | TypeClass::Range) {
             self.0
@@ -54,7 +54,7 @@ impl Spellings {
     }
 
     /// Rewrites a recorded literal in its session-independent form.
-    pub(super) fn respell(&self, node: &mut Node<'_>) {
+    pub(super) fn normalize_literal(&self, node: &mut Node<'_>) {
         if let Node::Expr(Expr { kind: ExprKind::Literal(Literal::String(text)), at }) = node
             && let Some((_, kept)) = self.0.lock().literals.get(&at.0).filter(|(written, _)| written == text)
         {
@@ -63,9 +63,9 @@ impl Spellings {
     }
 
     /// Returns the query with all recorded literals in their session-independent form.
-    pub fn respelled(&self, query: &Query) -> Query {
+    pub fn with_normalized_literals(&self, query: &Query) -> Query {
         let mut query = query.clone();
-        walk_query(&mut query, &mut |mut node| self.respell(&mut node));
+        walk_query(&mut query, &mut |mut node| self.normalize_literal(&mut node));
         query
     }
 }

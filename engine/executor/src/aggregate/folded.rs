@@ -1,7 +1,7 @@
 //! Runs an aggregation over a scan, possibly through joins, on the [vectorized](crate::vectorized) path as far as possible. Rows
 //! that the vectorized path cannot handle go through the row executor, into the same groups.
 
-use sextant_query::aggregates::Part;
+use sextant_query::aggregates::PartialAggregate;
 use sextant_query::expr::EvalCx;
 use sextant_query::session::debug_switches::Switch;
 use sextant_tables::spill::Budget;
@@ -15,12 +15,12 @@ use super::slot::state_cx;
 use crate::Cx;
 use crate::node::Node;
 use crate::spill::hash_budget;
-use crate::vectorized::parallel::Outcome;
-use crate::vectorized::{Folded, Folding, Next, Program, parallel, tree};
+use crate::vectorized::parallel::ParallelOutcome;
+use crate::vectorized::{BatchOutcome, PartialAggregation, PartialGroup, VectorAggregation, parallel, tree};
 
 /// Hands the input back to the row executor, together with the state that the vectorized program took from it. If all rows were
 /// consumed, the input becomes an exhausted node, so that no join runs again.
-fn end(program: Program, is_done: bool, input: &mut Node) {
+fn end(program: VectorAggregation, is_done: bool, input: &mut Node) {
     if is_done {
         *input = Node::One(true);
     } else {
@@ -46,18 +46,18 @@ impl Pass {
             return Ok(None);
         }
         let Some(mut program) = self.program(input, cx) else { return Ok(None) };
-        if !tree::fill(program.pipeline(), input, cx).await? {
+        if !tree::build_hash_tables(program.pipeline(), input, cx).await? {
             tree::restore(program.into_pipeline(), input);
             return Ok(None);
         }
         let Some(scanner) = input.scanner() else { return Ok(None) };
         let budget = hash_budget(cx);
-        match parallel::fold(program, (scanner.scan(), cx), &budget).await? {
-            Ok(Outcome { program, foldings, left }) => {
+        match parallel::aggregate_in_parallel(program, (scanner.scan(), cx), &budget).await? {
+            Ok(ParallelOutcome { program, partials: foldings, fallback_ranges: left }) => {
                 let is_done = left.is_empty();
                 scanner.read_parts(left, cx);
                 for folding in foldings {
-                    self.join_all(program.folded(folding), cx).await?;
+                    self.join_all(program.partial_groups(folding), cx).await?;
                 }
                 end(program, is_done, input);
                 Ok(None)
@@ -68,24 +68,24 @@ impl Pass {
 
     async fn fold_alone(
         &mut self,
-        program: Program,
+        program: VectorAggregation,
         budget: Budget,
         input: &mut Node,
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<usize>> {
-        let (mut folding, mut width, mut is_done) = (Folding::new(&program, budget), None, false);
+        let (mut folding, mut width, mut is_done) = (PartialAggregation::new(&program, budget), None, false);
         while let Some(scanner) = input.scanner() {
             if !scanner.fill(cx).await? {
                 is_done = true;
                 break;
             }
             match scanner.with_rows(|batch, taken| folding.take(&program, batch, taken)) {
-                Some(Next::Taken) => {}
-                Some(Next::ByRows) => {
+                Some(BatchOutcome::Taken) => {}
+                Some(BatchOutcome::FallBackForBatch) => {
                     // The vectorized state may already hold this row's group, which would be returned twice if the row spilled to
                     // a partition.
                     self.may_partition = false;
-                    while !input.is_between()
+                    while !input.is_at_batch_boundary()
                         && let Some(batch) = input.next_boxed(cx).await?
                     {
                         width = Some(batch.width());
@@ -96,28 +96,32 @@ impl Pass {
                         break;
                     }
                 }
-                Some(Next::End) | None => break,
+                Some(BatchOutcome::FallBackForAll) | None => break,
             }
         }
-        self.join_all(program.folded(folding), cx).await?;
+        self.join_all(program.partial_groups(folding), cx).await?;
         end(program, is_done, input);
         Ok(width)
     }
 
-    fn program(&self, input: &Node, cx: &Cx<'_>) -> Option<Program> {
+    fn program(&self, input: &Node, cx: &Cx<'_>) -> Option<VectorAggregation> {
         let (pipeline, given) = tree::pipeline(input, cx)?;
-        Program::new(pipeline, &given, &self.plan, &cx.eval())
+        VectorAggregation::new(pipeline, &given, &self.plan, &cx.eval())
     }
 
-    async fn join_all(&mut self, mut groups: impl Iterator<Item = Folded>, cx: &Cx<'_>) -> SqlResult<()> {
+    async fn join_all(
+        &mut self,
+        mut groups: impl Iterator<Item = PartialGroup>,
+        cx: &Cx<'_>,
+    ) -> SqlResult<()> {
         while self.join_some(&mut groups, cx)? {
-            turn::give_way().await;
+            turn::yield_if_due().await;
         }
         Ok(())
     }
 
     /// Merges vectorized groups into this pass until the time slice ends. Returns false when no groups are left.
-    fn join_some(&mut self, groups: &mut impl Iterator<Item = Folded>, cx: &Cx<'_>) -> SqlResult<bool> {
+    fn join_some(&mut self, groups: &mut impl Iterator<Item = PartialGroup>, cx: &Cx<'_>) -> SqlResult<bool> {
         let (eval, mut pace) = (cx.eval(), Pace::default());
         while !pace.is_over() {
             let Some((keys, parts)) = groups.next() else { return Ok(false) };
@@ -126,7 +130,12 @@ impl Pass {
         Ok(true)
     }
 
-    fn join(&mut self, keys: Vec<Datum>, parts: Vec<Option<Part>>, eval: &EvalCx<'_>) -> SqlResult<()> {
+    fn join(
+        &mut self,
+        keys: Vec<Datum>,
+        parts: Vec<Option<PartialAggregate>>,
+        eval: &EvalCx<'_>,
+    ) -> SqlResult<()> {
         let group = self.group_with(keys);
         for ((slot, call), part) in self.groups[group].slots.iter_mut().zip(&self.plan.calls).zip(parts) {
             if let Some(part) = part {

@@ -21,12 +21,12 @@ use sextant_tables::turn::Pace;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlError, SqlResult, key};
 
-use self::slot::{Admitted, OVERHEAD, Slot, is_sorted, put_sort_key};
+use self::slot::{DistinctCheck, OVERHEAD, Slot, is_sorted, put_sort_key};
 pub(super) use self::slot::{state_cx, with_args};
 use self::user_defined::RunAggregate;
 use super::Cx;
 use super::node::{BATCH, Node};
-use super::spill::{LEVELS, Partitions, Row, Stored, StoredRows, hash_budget_at, held};
+use super::spill::{LEVELS, Partitions, Row, SpilledRowReader, SpilledRun, hash_budget_at, row_size};
 
 /// The executor node for hash aggregation.
 pub struct AggregateNode {
@@ -34,7 +34,7 @@ pub struct AggregateNode {
     plan: Arc<Aggregation>,
     groups: std::vec::IntoIter<Group>,
     /// Spilled partitions that are still to be aggregated. `width` is the number of columns in their rows.
-    stored: Vec<Stored>,
+    stored: Vec<SpilledRun>,
     width: usize,
 }
 
@@ -61,7 +61,7 @@ impl AggregateNode {
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {
-            finish_made(self.groups.as_mut_slice(), &self.plan.calls, cx).await?;
+            finish_user_defined(self.groups.as_mut_slice(), &self.plan.calls, cx).await?;
             let calls = &self.plan.calls;
             let mut out = RowBatch::new(self.plan.keys.len() + calls.len());
             {
@@ -94,7 +94,7 @@ impl AggregateNode {
                 }
             } else if let Some(stored) = self.stored.pop() {
                 pass.level = level;
-                let mut rows: StoredRows = stored.read(self.width, pass.budget.block());
+                let mut rows: SpilledRowReader = stored.read(self.width, pass.budget.block());
                 while let Some(batch) = rows.next().await? {
                     pass.take(&batch, cx).await?;
                 }
@@ -109,9 +109,13 @@ impl AggregateNode {
 }
 
 /// Runs the final functions of user-defined aggregates for the next batch of groups.
-async fn finish_made(groups: &mut [Group], calls: &[AggregateCall], cx: &mut Cx<'_>) -> SqlResult<()> {
+async fn finish_user_defined(
+    groups: &mut [Group],
+    calls: &[AggregateCall],
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
     for (n, call) in calls.iter().enumerate() {
-        let Some(made) = &call.made else { continue };
+        let Some(made) = &call.user_defined else { continue };
         for group in groups.iter_mut().take(BATCH) {
             let keys = &group.keys;
             let direct = call.direct.iter().map(|arg| arg.eval(keys, &cx.eval()).map(Cow::into_owned));
@@ -156,7 +160,7 @@ impl Pass {
     /// Creates a pass. The first pass starts with the groups that exist even when the input is empty.
     fn new(plan: Arc<Aggregation>, budget: Budget, is_first: bool) -> Pass {
         let (mut groups, mut by_key) = (Vec::new(), HashMap::default());
-        for keys in plan.always.iter().filter(|_| is_first) {
+        for keys in plan.empty_input_groups.iter().filter(|_| is_first) {
             let mut bytes = Vec::new();
             for (value, (_, ty)) in keys.iter().zip(&plan.keys) {
                 key::encode(value, *ty, KeyOrder::default(), &mut bytes);
@@ -187,7 +191,7 @@ impl Pass {
             match (need, &mut self.partitions) {
                 (Need::Flush(n), Some(partitions)) => partitions.flush(n).await?,
                 (Need::Flush(_), None) => {}
-                (Need::Turn, _) => turn::give_way().await,
+                (Need::Turn, _) => turn::yield_if_due().await,
                 (Need::Room, _) => self.sorter.make_room().await?,
             }
         }
@@ -202,7 +206,7 @@ impl Pass {
         let plan = self.plan.clone();
         for (group, n, args) in self.waiting.drain(..) {
             let slot = &mut self.groups[group].slots[n];
-            if let (Some(made), Some(folded)) = (&plan.calls[n].made, slot.state.folded()) {
+            if let (Some(made), Some(folded)) = (&plan.calls[n].user_defined, slot.state.folded()) {
                 self.budget.take(folded.take(made.steps(), &args, cx).await?);
             }
         }
@@ -261,7 +265,8 @@ impl Pass {
     /// Adds a group, charges it to the memory budget and returns its number. `key` is the encoding of `keys`.
     fn add_group(&mut self, key: Vec<u8>, keys: Vec<Datum>) -> usize {
         let calls = &self.plan.calls;
-        self.budget.take(key.len() + held(&keys) + calls.len() * (size_of::<Slot>() + OVERHEAD) + OVERHEAD);
+        self.budget
+            .take(key.len() + row_size(&keys) + calls.len() * (size_of::<Slot>() + OVERHEAD) + OVERHEAD);
         self.groups.push(Group::new(keys, calls));
         self.by_key.insert(key, self.groups.len() - 1);
         self.groups.len() - 1
@@ -278,18 +283,18 @@ impl Pass {
                     slot.sorted += 1;
                     place(group, n)
                 } else {
-                    match slot.admit(call, args, !budget.is_full()) {
-                        Admitted::Counts(_) if call.made.is_some() => {
+                    match slot.check_distinct(call, args, !budget.is_full()) {
+                        DistinctCheck::Accepted(_) if call.user_defined.is_some() => {
                             waiting.push((group, n, args.to_vec()));
                             return Ok(());
                         }
-                        Admitted::Counts(taken) => {
+                        DistinctCheck::Accepted(taken) => {
                             let kept = slot.state.add(args, &state_cx(call, eval))?;
                             budget.take(taken + kept);
                             return Ok(());
                         }
-                        Admitted::Seen => return Ok(()),
-                        Admitted::Later => place(group, n),
+                        DistinctCheck::Seen => return Ok(()),
+                        DistinctCheck::Deferred => place(group, n),
                     }
                 };
                 put_sort_key(call, args, row, eval, &mut key)?;
@@ -302,13 +307,13 @@ impl Pass {
 
     /// Passes each ordered-set aggregate its direct arguments and the number of sorted rows that will follow.
     fn announce(&mut self, cx: &Cx<'_>) -> SqlResult<()> {
-        if !self.plan.calls.iter().any(AggregateCall::is_over_sorted) {
+        if !self.plan.calls.iter().any(AggregateCall::is_ordered_set) {
             return Ok(());
         }
         let eval = cx.eval();
         for Group { keys, slots } in &mut self.groups {
             for (slot, call) in
-                slots.iter_mut().zip(&self.plan.calls).filter(|(_, call)| call.is_over_sorted())
+                slots.iter_mut().zip(&self.plan.calls).filter(|(_, call)| call.is_ordered_set())
             {
                 let direct = call.direct.iter().map(|arg| arg.eval(keys, &eval).map(Cow::into_owned));
                 let direct = direct.collect::<SqlResult<Vec<Datum>>>()?;
@@ -319,12 +324,12 @@ impl Pass {
     }
 
     /// Feeds the sorted arguments to their aggregates, then returns the in-memory groups and the spilled partitions.
-    async fn finish(mut self, cx: &mut Cx<'_>) -> SqlResult<(Vec<Group>, Vec<Stored>)> {
+    async fn finish(mut self, cx: &mut Cx<'_>) -> SqlResult<(Vec<Group>, Vec<SpilledRun>)> {
         self.announce(cx)?;
         if !self.sorter.is_empty() {
             let (mut sorted, mut last) = (self.sorter.finish().await?, Vec::new());
             while let Some((key, Row(args))) = sorted.next().await? {
-                turn::give_way_often().await;
+                turn::yield_if_due_amortized().await;
                 let damaged = || SqlError::internal("the arguments of an aggregate lost their group");
                 let (group, rest) = key.split_first_chunk().ok_or_else(damaged)?;
                 let (n, _) = rest.split_first_chunk().ok_or_else(damaged)?;
@@ -335,7 +340,7 @@ impl Pass {
                 }
                 let slot = self.groups.get_mut(group).and_then(|group| group.slots.get_mut(n));
                 let slot = slot.ok_or_else(damaged)?;
-                match &call.made {
+                match &call.user_defined {
                     Some(made) => {
                         let folded = slot.state.folded().ok_or_else(damaged)?;
                         Box::pin(folded.take(made.steps(), &args, cx)).await?;

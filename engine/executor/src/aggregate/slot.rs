@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::HashSet;
 
-use sextant_query::aggregates::{State, StateCx, Takes};
+use sextant_query::aggregates::{InputOrder, State, StateCx};
 use sextant_query::bind::AggregateCall;
 use sextant_query::expr::EvalCx;
 use sextant_values::functions::Call;
@@ -14,12 +14,12 @@ use sextant_values::{Datum, SqlResult, key};
 pub(super) const OVERHEAD: usize = 48;
 
 /// The result of the DISTINCT check in [`Slot::admit`].
-pub(super) enum Admitted {
+pub(super) enum DistinctCheck {
     /// The arguments must be aggregated. Holds the number of bytes used to remember them.
-    Counts(usize),
+    Accepted(usize),
     Seen,
     /// There is no memory to remember the arguments, so duplicates are removed later by sorting.
-    Later,
+    Deferred,
 }
 
 /// The state of one aggregate call in one group.
@@ -38,25 +38,30 @@ impl Slot {
     }
 
     /// Decides whether to aggregate these arguments. A DISTINCT aggregate skips arguments that it has already seen.
-    pub(super) fn admit(&mut self, call: &AggregateCall, args: &[Datum], has_room: bool) -> Admitted {
-        let Some(seen) = &mut self.seen else { return Admitted::Counts(0) };
+    pub(super) fn check_distinct(
+        &mut self,
+        call: &AggregateCall,
+        args: &[Datum],
+        has_room: bool,
+    ) -> DistinctCheck {
+        let Some(seen) = &mut self.seen else { return DistinctCheck::Accepted(0) };
         let mut bytes = Vec::new();
         put_args(call, args, &mut bytes);
         if seen.contains(&bytes) {
-            return Admitted::Seen;
+            return DistinctCheck::Seen;
         }
         if !has_room {
-            return Admitted::Later;
+            return DistinctCheck::Deferred;
         }
         let taken = bytes.len() + OVERHEAD;
         seen.insert(bytes);
-        Admitted::Counts(taken)
+        DistinctCheck::Accepted(taken)
     }
 }
 
 /// Whether the input rows of an aggregate call must be sorted first.
 pub(super) fn is_sorted(call: &AggregateCall) -> bool {
-    !call.order.is_empty() || (call.distinct && call.aggregate.run.takes != Takes::AnyOrder)
+    !call.order.is_empty() || (call.distinct && call.aggregate.run.input_order != InputOrder::AnyOrder)
 }
 
 /// Appends the sort key for an input row of an aggregate call. With DISTINCT, equal keys imply equal arguments.

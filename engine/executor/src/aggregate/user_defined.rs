@@ -3,20 +3,20 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_query::aggregates::Folded;
-use sextant_query::bind::{MadeSteps, Step};
+use sextant_query::aggregates::UserAggregateState;
+use sextant_query::bind::{AggregateSupportCall, UserAggregateFunctions};
 use sextant_query::expr::Expr;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use crate::Cx;
 
-async fn call(step: &Step, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Datum> {
+async fn call(step: &AggregateSupportCall, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Datum> {
     cx.compute(&mut |eval| step.expr.eval(row, eval).map(Cow::into_owned)).await
 }
 
 /// Applies an `array_append` transition function in place, which avoids copying the whole array for each row. Returns the
 /// unchanged state as `Err` if this shortcut does not apply.
-fn appended(step: &Step, mut state: Datum, args: &[Datum]) -> Result<Datum, Datum> {
+fn appended(step: &AggregateSupportCall, mut state: Datum, args: &[Datum]) -> Result<Datum, Datum> {
     let (Expr::Call(call), [value]) = (&step.expr, args) else { return Err(state) };
     let is_plain = call.function.name == "array_append" && call.args == [Expr::Column(0), Expr::Column(1)];
     if let (true, Datum::Array(array)) = (is_plain, &mut state)
@@ -32,20 +32,45 @@ fn appended(step: &Step, mut state: Datum, args: &[Datum]) -> Result<Datum, Datu
 /// Advances the state of a user-defined aggregate, whose functions may be routines.
 pub(crate) trait RunAggregate {
     /// Runs the transition function on a row's arguments. Returns the number of bytes by which the state grew.
-    async fn take(&mut self, steps: &MadeSteps, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<usize>;
+    async fn take(
+        &mut self,
+        steps: &UserAggregateFunctions,
+        args: &[Datum],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<usize>;
 
     /// Removes the earliest row from the state with the inverse transition function. Returns false if that is not possible.
-    async fn give_back(&mut self, steps: &MadeSteps, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<bool>;
+    async fn give_back(
+        &mut self,
+        steps: &UserAggregateFunctions,
+        args: &[Datum],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<bool>;
 
     /// Computes the aggregate's result for the rows so far. `args` holds the direct arguments and the total number of arguments.
-    async fn outcome(&self, steps: &MadeSteps, args: (&[Datum], usize), cx: &mut Cx<'_>) -> SqlResult<Datum>;
+    async fn outcome(
+        &self,
+        steps: &UserAggregateFunctions,
+        args: (&[Datum], usize),
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Datum>;
 
     /// Computes and stores the final result after the last row.
-    async fn finish(&mut self, steps: &MadeSteps, args: (&[Datum], usize), cx: &mut Cx<'_>) -> SqlResult<()>;
+    async fn finish(
+        &mut self,
+        steps: &UserAggregateFunctions,
+        args: (&[Datum], usize),
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<()>;
 }
 
-impl RunAggregate for Folded {
-    async fn take(&mut self, steps: &MadeSteps, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<usize> {
+impl RunAggregate for UserAggregateState {
+    async fn take(
+        &mut self,
+        steps: &UserAggregateFunctions,
+        args: &[Datum],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<usize> {
         let before = self.state.take().unwrap_or_else(|| steps.initial.clone());
         if steps.transition.strict && (args.iter().any(Datum::is_null) || before.is_null()) {
             let begins = self.rows == 0 && !args.iter().any(Datum::is_null);
@@ -78,13 +103,18 @@ impl RunAggregate for Folded {
         Ok(grown)
     }
 
-    async fn give_back(&mut self, steps: &MadeSteps, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<bool> {
+    async fn give_back(
+        &mut self,
+        steps: &UserAggregateFunctions,
+        args: &[Datum],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<bool> {
         let Some(inverse) = &steps.inverse else { return Ok(false) };
         if inverse.strict && args.iter().any(Datum::is_null) {
             return Ok(true);
         }
         if self.rows <= 1 {
-            *self = Folded::default();
+            *self = UserAggregateState::default();
             return Ok(true);
         }
         let state = self.state.take().unwrap_or_default();
@@ -98,7 +128,7 @@ impl RunAggregate for Folded {
 
     async fn outcome(
         &self,
-        steps: &MadeSteps,
+        steps: &UserAggregateFunctions,
         (direct, args): (&[Datum], usize),
         cx: &mut Cx<'_>,
     ) -> SqlResult<Datum> {
@@ -120,7 +150,12 @@ impl RunAggregate for Folded {
         }
     }
 
-    async fn finish(&mut self, steps: &MadeSteps, args: (&[Datum], usize), cx: &mut Cx<'_>) -> SqlResult<()> {
+    async fn finish(
+        &mut self,
+        steps: &UserAggregateFunctions,
+        args: (&[Datum], usize),
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<()> {
         if self.result.is_none() {
             self.result = Some(self.outcome(steps, args, cx).await?);
         }

@@ -3,11 +3,11 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use sextant_catalog::{Relation, TEMPORARY, TableInfo};
+use sextant_catalog::{Relation, TEMP_SCHEMA_PREFIX, TableInfo};
 use sextant_query::OpenDatabase;
 use sextant_values::SqlResult;
 
-use super::{is_analyzed, keep, learn};
+use super::{compute_statistics, is_analyzable, store_statistics};
 
 /// The interval between checks for tables that need ANALYZE.
 const INTERVAL: Duration = Duration::from_secs(10);
@@ -19,15 +19,15 @@ const CHANGES_MIN: f64 = 50.0;
 const CHANGES_SHARE: f64 = 0.1;
 
 /// Starts the automatic ANALYZE task, which runs until the database is closed.
-pub fn watch(db: &Arc<OpenDatabase>) {
+pub fn start_auto_analyze(db: &Arc<OpenDatabase>) {
     tokio::spawn(passes(Arc::downgrade(db)));
 }
 
 async fn passes(db: Weak<OpenDatabase>) {
     loop {
         tokio::time::sleep(INTERVAL).await;
-        let Some(db) = db.upgrade().filter(|db| !db.is_gone()) else { return };
-        match pass(&db).await {
+        let Some(db) = db.upgrade().filter(|db| !db.is_dropped()) else { return };
+        match analyze_due_tables(&db).await {
             Ok(()) => {}
             Err(error) => tracing::warn!(%error, "automatic ANALYZE could not store statistics; will retry"),
         }
@@ -35,7 +35,7 @@ async fn passes(db: Weak<OpenDatabase>) {
 }
 
 /// Analyzes every table that has changed enough since it was last analyzed.
-pub async fn pass(db: &Arc<OpenDatabase>) -> SqlResult<()> {
+pub async fn analyze_due_tables(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let view = db.catalog.view(None);
     let tables = view.relations().filter_map(|relation| match relation {
         Relation::Table(table) if is_due(table) => Some(table.oid),
@@ -45,7 +45,7 @@ pub async fn pass(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     for some in due.chunks(AT_ONCE) {
         let mut learned = Vec::new();
         for oid in some {
-            match learn(db, *oid, None).await {
+            match compute_statistics(db, *oid, None).await {
                 Ok(found) => learned.extend(found),
                 // A failure on one table does not stop the analysis of the others.
                 Err(error) => {
@@ -53,7 +53,7 @@ pub async fn pass(db: &Arc<OpenDatabase>) -> SqlResult<()> {
                 }
             }
         }
-        keep(db, &learned).await?;
+        store_statistics(db, &learned).await?;
     }
     Ok(())
 }
@@ -62,8 +62,8 @@ fn is_due(table: &TableInfo) -> bool {
     let (ids, changes) = (table.store.rows_known(), table.activity.changes());
     let is_off =
         |option: &String| matches!(option.split_once('='), Some(("autovacuum_enabled", "false" | "off")));
-    let is_temporary = table.schema.starts_with(TEMPORARY);
-    if ids + changes == 0 || is_temporary || !is_analyzed(table) || table.options.iter().any(is_off) {
+    let is_temporary = table.schema.starts_with(TEMP_SCHEMA_PREFIX);
+    if ids + changes == 0 || is_temporary || !is_analyzable(table) || table.options.iter().any(is_off) {
         return false;
     }
     let (rows, inserted) = match table.analyzed() {

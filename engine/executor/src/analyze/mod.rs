@@ -20,12 +20,12 @@ use sextant_query::OpenDatabase;
 use sextant_tables::txn::{Isolation, LockWait, Snapshot, TableLock, Transaction, TxnError};
 use sextant_values::{SqlError, SqlResult, now_micros};
 
-pub use self::background::pass;
-pub use self::background::watch;
+pub use self::background::analyze_due_tables;
+pub use self::background::start_auto_analyze;
 use self::column::{Sample, summarize};
 
 /// Statistics that were computed for a table and are not yet stored in the catalog.
-pub struct Learned {
+pub struct ComputedStatistics {
     table: u32,
     /// The B+tree that held the table's rows when they were sampled.
     tree: Tree,
@@ -35,17 +35,17 @@ pub struct Learned {
 }
 
 /// Whether ANALYZE applies to a table. System tables and partitioned tables have no statistics.
-pub fn is_analyzed(table: &TableInfo) -> bool {
+pub fn is_analyzable(table: &TableInfo) -> bool {
     !table.is_system() && table.partitioning.is_none()
 }
 
 /// Computes a table's statistics. Returns `None` if the table was dropped or cannot be locked within `patience`. Automatic ANALYZE
 /// passes no `patience` and does not wait for the lock.
-pub async fn learn(
+pub async fn compute_statistics(
     db: &Arc<OpenDatabase>,
     oid: u32,
     patience: Option<Duration>,
-) -> SqlResult<Option<Learned>> {
+) -> SqlResult<Option<ComputedStatistics>> {
     let mut txn = db.txns.begin(Isolation::RepeatableRead);
     txn.set_lock_timeout(patience);
     let wait = if patience.is_some() { LockWait::Block } else { LockWait::NoWait };
@@ -55,58 +55,58 @@ pub async fn learn(
     }
     txn.begin_statement();
     let view = db.catalog.view(None);
-    let Some(table) = view.table(oid).filter(|table| is_analyzed(table)).cloned() else { return Ok(None) };
-    let seen = Seen::of(table, txn.snapshot()).await?;
+    let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(None) };
+    let seen = TableSample::of(table, txn.snapshot()).await?;
     txn.rollback();
     seen.learned(patience.is_none()).await.map(Some)
 }
 
 /// A sample of a table under one snapshot, with the table's counters at that time.
-struct Seen {
+struct TableSample {
     table: Arc<TableInfo>,
     changes: u64,
     ids: u64,
-    drawn: sample::Drawn,
+    drawn: sample::RowSample,
 }
 
-impl Seen {
-    async fn of(table: Arc<TableInfo>, snapshot: Snapshot) -> SqlResult<Seen> {
+impl TableSample {
+    async fn of(table: Arc<TableInfo>, snapshot: Snapshot) -> SqlResult<TableSample> {
         let changes = table.activity.changes();
         // This call loads the row id bound that `rows_known` returns.
         table.store.rows_at_most().await?;
         let ids = table.store.rows_known();
-        let drawn = sample::draw(&table, snapshot).await?;
-        Ok(Seen { table, changes, ids, drawn })
+        let drawn = sample::sample_rows(&table, snapshot).await?;
+        Ok(TableSample { table, changes, ids, drawn })
     }
 
-    async fn learned(self, by_itself: bool) -> SqlResult<Learned> {
-        let Seen { table, changes, ids, drawn } = self;
+    async fn learned(self, by_itself: bool) -> SqlResult<ComputedStatistics> {
+        let TableSample { table, changes, ids, drawn } = self;
         let (oid, tree) = (table.oid, table.store.tree);
         // Sorting a column's values takes too long to run on a session's thread.
         let summary = tokio::task::spawn_blocking(move || summary(&table, drawn));
         let (rows, columns) = summary.await.map_err(|_| SqlError::internal("ANALYZE was interrupted"))?;
         let statistics = TableStatistics { rows, ids, at: now_micros(), by_itself, columns };
-        Ok(Learned { table: oid, tree, changes, statistics })
+        Ok(ComputedStatistics { table: oid, tree, changes, statistics })
     }
 }
 
 /// Analyzes a table inside the caller's transaction, which may have created or filled it. The statistics commit with that
 /// transaction.
-pub async fn learn_within(db: &OpenDatabase, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
+pub async fn analyze_in_transaction(db: &OpenDatabase, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
     txn.lock_table(oid, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
     txn.begin_statement();
     let view = db.catalog.view(Some(txn));
-    let Some(table) = view.table(oid).filter(|table| is_analyzed(table)).cloned() else { return Ok(()) };
+    let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(()) };
     let activity = table.activity.clone();
-    let learned = Seen::of(table, txn.snapshot()).await?.learned(false).await?;
+    let learned = TableSample::of(table, txn.snapshot()).await?.learned(false).await?;
     let text = learned.statistics.text();
     db.catalog.comment(txn, place_of_statistics(oid), Some(&text)).await?;
     activity.forget(learned.changes);
     Ok(())
 }
 
-fn summary(table: &TableInfo, drawn: sample::Drawn) -> (f64, Vec<sextant_catalog::ColumnStatistics>) {
-    let sample::Drawn { mut rows, all } = drawn;
+fn summary(table: &TableInfo, drawn: sample::RowSample) -> (f64, Vec<sextant_catalog::ColumnStatistics>) {
+    let sample::RowSample { mut rows, estimated_rows: all } = drawn;
     let columns = table.live_columns().map(|(column, info)| {
         let values: Vec<_> = rows.iter_mut().map(|row| std::mem::take(&mut row[column])).collect();
         summarize(&Sample { column, ty: info.ty, values: &values, rows: all })
@@ -117,7 +117,7 @@ fn summary(table: &TableInfo, drawn: sample::Drawn) -> (f64, Vec<sextant_catalog
 
 /// Stores computed statistics in one transaction. Skips tables that were rewritten since they were sampled, and tables on which
 /// another transaction holds a conflicting lock.
-pub async fn keep(db: &OpenDatabase, learned: &[Learned]) -> SqlResult<()> {
+pub async fn store_statistics(db: &OpenDatabase, learned: &[ComputedStatistics]) -> SqlResult<()> {
     if learned.is_empty() {
         return Ok(());
     }

@@ -2,7 +2,7 @@
 //! rows are looked up by id in ascending order, so that the cost does not grow with the table.
 
 use sextant_catalog::TableInfo;
-use sextant_query::session::random::Chance;
+use sextant_query::session::random::Random;
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::turn;
 use sextant_tables::txn::Snapshot;
@@ -16,15 +16,15 @@ const BYTES: usize = 32 << 20;
 const WHOLE: u64 = 1_000_000;
 
 /// A random sample of a table's rows.
-pub(super) struct Drawn {
+pub(super) struct RowSample {
     /// The sampled rows, in row id order.
     pub(super) rows: Vec<Vec<Datum>>,
     /// The estimated number of rows in the table.
-    pub(super) all: f64,
+    pub(super) estimated_rows: f64,
 }
 
 /// Samples the rows visible to a snapshot. Out-of-line values are not fetched.
-pub(super) async fn draw(table: &TableInfo, snapshot: Snapshot) -> SqlResult<Drawn> {
+pub(super) async fn sample_rows(table: &TableInfo, snapshot: Snapshot) -> SqlResult<RowSample> {
     let ids = table.store.rows_at_most().await?;
     let (kept, all) = match ids < WHOLE {
         true => read_all(table, snapshot).await?,
@@ -33,14 +33,14 @@ pub(super) async fn draw(table: &TableInfo, snapshot: Snapshot) -> SqlResult<Dra
     let mut rows = Vec::with_capacity(kept.len());
     for (_, bytes) in kept {
         rows.push(table.layout.decode(&bytes)?);
-        turn::give_way().await;
+        turn::yield_if_due().await;
     }
-    Ok(Drawn { rows, all })
+    Ok(RowSample { rows, estimated_rows: all })
 }
 
 /// Scans the whole table with reservoir sampling (Vitter's algorithm R). The reservoir shrinks if its rows take too much memory.
 async fn read_all(table: &TableInfo, snapshot: Snapshot) -> SqlResult<(Vec<(RowId, Vec<u8>)>, f64)> {
-    let (mut scan, mut batch, mut chance) = (TableScan::new(snapshot), RowBatch::new(), Chance::default());
+    let (mut scan, mut batch, mut chance) = (TableScan::new(snapshot), RowBatch::new(), Random::default());
     let mut kept: Vec<(RowId, Vec<u8>)> = Vec::new();
     let (mut places, mut held, mut seen) = (ROWS, 0, 0usize);
     let mut below = |bound: usize| (chance.next() * bound as f64) as usize;
@@ -61,7 +61,7 @@ async fn read_all(table: &TableInfo, snapshot: Snapshot) -> SqlResult<(Vec<(RowI
                 places = kept.len();
             }
         }
-        turn::give_way().await;
+        turn::yield_if_due().await;
     }
     kept.sort_unstable_by_key(|(id, _)| *id);
     Ok((kept, seen as f64))
@@ -70,7 +70,7 @@ async fn read_all(table: &TableInfo, snapshot: Snapshot) -> SqlResult<(Vec<(RowI
 /// Looks up one random row id in each of a series of equal id ranges. Deleted rows are not found, so the hit rate estimates the
 /// row count.
 async fn look_up(table: &TableInfo, snapshot: Snapshot, ids: u64) -> SqlResult<(Vec<(RowId, Vec<u8>)>, f64)> {
-    let mut chance = Chance::default();
+    let mut chance = Random::default();
     let (mut kept, mut bytes): (Vec<(RowId, Vec<u8>)>, _) = (Vec::new(), Vec::new());
     let (mut held, mut asked, mut found) = (0, 0, 0);
     let stretch = ids as f64 / ROWS as f64;
@@ -96,7 +96,7 @@ async fn look_up(table: &TableInfo, snapshot: Snapshot, ids: u64) -> SqlResult<(
             held = kept.iter().map(|(_, bytes)| bytes.len()).sum();
             every *= 2;
         }
-        turn::give_way().await;
+        turn::yield_if_due().await;
     }
     Ok((kept, f64::from(found) / f64::from(asked.max(1)) * ids as f64))
 }

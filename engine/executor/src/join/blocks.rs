@@ -15,15 +15,15 @@ use super::rows::JoinRows;
 use super::table::Table;
 use crate::Cx;
 use crate::node::BATCH;
-use crate::spill::{Source, Stored, StoredRows};
+use crate::spill::{Source, SpilledRowReader, SpilledRun};
 
 /// The state of a block nested loop join.
-pub(super) struct Blocks {
+pub(super) struct BlockNestedLoop {
     join: Arc<Join>,
     left: Source,
     /// Left rows that did not fit in the previous block, in reverse order.
     rest: Vec<Vec<Datum>>,
-    right: Stored,
+    right: SpilledRun,
     /// The current block of left rows. `matched` marks those that have found a match.
     table: Table,
     matched: Vec<bool>,
@@ -40,12 +40,12 @@ enum Phase {
     /// Emitting the block's rows that are output without a right row, starting at this index.
     Alone(usize),
     /// Emitting the unmatched right rows of a full join, after the last block.
-    Rest(Box<StoredRows>, usize),
+    Rest(Box<SpilledRowReader>, usize),
     Done,
 }
 
 struct Passing {
-    rows: StoredRows,
+    rows: SpilledRowReader,
     /// The current batch of right rows. `row` is the index of the one that is probing the block.
     batch: RowBatch,
     row: usize,
@@ -57,12 +57,21 @@ struct Passing {
     key: Vec<u8>,
 }
 
-impl Blocks {
-    pub(super) fn new(join: Arc<Join>, left: Source, right: Stored, budget: Budget) -> Blocks {
+impl BlockNestedLoop {
+    pub(super) fn new(join: Arc<Join>, left: Source, right: SpilledRun, budget: Budget) -> BlockNestedLoop {
         let (rest, matched) = (Vec::new(), Vec::new());
         let count = if join.kind == JoinKind::Full { right.rows() as usize } else { 0 };
         let found = vec![false; count];
-        Blocks { join, left, rest, right, table: Table::new(budget), matched, found, phase: Phase::Load }
+        BlockNestedLoop {
+            join,
+            left,
+            rest,
+            right,
+            table: Table::new(budget),
+            matched,
+            found,
+            phase: Phase::Load,
+        }
     }
 
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
@@ -96,7 +105,7 @@ impl Blocks {
                     let marks = (&mut self.matched[..], &mut self.found[..]);
                     if passing.fill(&self.join, &self.table, marks, cx, &mut out)? {
                         if out.len() < BATCH {
-                            turn::give_way().await;
+                            turn::yield_if_due().await;
                         }
                     } else if let Some(batch) = passing.rows.next().await? {
                         passing.first += passing.batch.len();
@@ -196,7 +205,7 @@ impl Passing {
                 }
             };
             while let Some(n) = candidate {
-                let is_done = matched[n] && join.kind.gives_left();
+                let is_done = matched[n] && join.kind.outputs_left_only();
                 if !is_done && join.meet((table.row(n), right), &eval, &mut self.scratch, out)? {
                     matched[n] = true;
                     if let Some(mark) = found.get_mut(self.first + self.row) {

@@ -11,11 +11,11 @@ use sextant_tables::turn;
 use sextant_tables::turn::Pace;
 use sextant_values::{Datum, SqlResult};
 
-use super::on_disk::OnDisk;
+use super::on_disk::SpilledKeyFilter;
 use super::rows::JoinRows;
 use super::table::Table;
 use crate::Cx;
-use crate::spill::{LEVELS, PARTITIONS, Partitions, Source, Spool, Stored, hash_of, partition};
+use crate::spill::{LEVELS, PARTITIONS, Partitions, Source, SpilledRun, Spool, hash_of, partition};
 
 /// Whether the right rows fit in memory, if necessary by spilling partitions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,16 +37,16 @@ enum Need {
 struct Dividing {
     resident: usize,
     partitions: Partitions,
-    keys: OnDisk,
+    keys: SpilledKeyFilter,
 }
 
 /// The partitions of the right side after the build phase.
-pub(super) struct Divided {
+pub(super) struct SpilledBuild {
     pub(super) level: u32,
     pub(super) resident: usize,
     /// The spilled rows of each partition. The entries of in-memory partitions are empty.
-    pub(super) right: Vec<Stored>,
-    pub(super) keys: OnDisk,
+    pub(super) right: Vec<SpilledRun>,
+    pub(super) keys: SpilledKeyFilter,
 }
 
 /// The state of the build phase of a hash join.
@@ -75,7 +75,7 @@ impl Build {
                         dividing.partitions.flush(n).await?;
                     }
                 }
-                Need::Turn => turn::give_way().await,
+                Need::Turn => turn::yield_if_due().await,
                 Need::Room if self.level < LEVELS => self.divide().await?,
                 Need::Room => {
                     self.rest = rows.collect();
@@ -132,7 +132,7 @@ impl Build {
             None => self.dividing.insert(Dividing {
                 resident: PARTITIONS,
                 partitions: Partitions::new(&self.table.budget, self.level)?,
-                keys: OnDisk::new(&mut self.table.budget),
+                keys: SpilledKeyFilter::new(&mut self.table.budget),
             }),
         };
         dividing.resident /= 2;
@@ -153,7 +153,7 @@ impl Build {
     }
 
     /// Ends the build phase. Returns the hash table and the spilled partitions, if any.
-    pub(super) async fn finish(self) -> SqlResult<(Table, Option<Divided>)> {
+    pub(super) async fn finish(self) -> SqlResult<(Table, Option<SpilledBuild>)> {
         let Some(Dividing { resident, partitions, keys }) = self.dividing else {
             return Ok((self.table, None));
         };
@@ -164,7 +164,7 @@ impl Build {
                 stored.level = LEVELS;
             }
         }
-        Ok((self.table, Some(Divided { level: self.level, resident, right, keys })))
+        Ok((self.table, Some(SpilledBuild { level: self.level, resident, right, keys })))
     }
 
     /// Discards the in-memory rows, which the caller already has on disk, and returns a fresh memory budget.
@@ -173,7 +173,11 @@ impl Build {
     }
 
     /// Writes the rows added so far and all remaining rows of `right` to a temporary file.
-    pub(super) async fn store(mut self, mut right: Source, cx: &mut Cx<'_>) -> SqlResult<(Stored, Budget)> {
+    pub(super) async fn store(
+        mut self,
+        mut right: Source,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<(SpilledRun, Budget)> {
         let mut spool = Spool::new(&self.table.budget)?;
         let mut drain = self.table.drain();
         while let Some((_, row)) = drain.next(&mut self.table.budget) {

@@ -34,20 +34,20 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::plan::{Join, Lookup, Watch};
+use sextant_query::plan::{Instrumentation, Join, Lookup};
 use sextant_values::SqlResult;
 
-use self::blocks::Blocks;
+use self::blocks::BlockNestedLoop;
 use self::build::{Build, Fit};
 use self::probe::Probe;
 use super::Cx;
 use super::apply::ApplyNode;
 use super::node::Node;
 use super::scan::ROWS_PER_LOOKUP;
-use super::spill::{LEVELS, Source, Stored, budget, hash_budget_at};
+use super::spill::{LEVELS, Source, SpilledRun, budget, hash_budget_at};
 
 /// The maximum number of left rows that an adaptive join buffers while it chooses between index lookups and a hash join.
-const FEW_MAX: usize = 10_000;
+const LOOKUP_ROWS_MAX: usize = 10_000;
 
 /// The executor node for a join.
 pub struct JoinNode {
@@ -55,7 +55,7 @@ pub struct JoinNode {
     pass: Option<Pass>,
     /// The pairs of inputs that remain to be joined after the current pass.
     later: Vec<Pair>,
-    watch: Option<Watch>,
+    watch: Option<Instrumentation>,
     /// Whether the choice between hash join and index lookups has been made. `lookups` is set if index lookups were chosen.
     is_decided: bool,
     lookups: Option<Box<ApplyNode>>,
@@ -71,16 +71,16 @@ struct Pair {
 
 enum Side {
     Node(Box<Node>),
-    Stored(Stored),
+    Stored(SpilledRun),
 }
 
 enum Pass {
     Probe(Box<Probe>),
-    Blocks(Box<Blocks>),
+    Blocks(Box<BlockNestedLoop>),
 }
 
 impl JoinNode {
-    pub(super) fn new(left: Node, right: Node, join: Arc<Join>, watch: Option<&Watch>) -> JoinNode {
+    pub(super) fn new(left: Node, right: Node, join: Arc<Join>, watch: Option<&Instrumentation>) -> JoinNode {
         // A join without keys cannot be partitioned.
         let level = if join.keys.is_empty() { LEVELS } else { 0 };
         let (left, right) = (Side::Node(Box::new(left)), Side::Node(Box::new(right)));
@@ -90,7 +90,7 @@ impl JoinNode {
     }
 
     /// Returns the join and its two inputs, or `None` if execution has started.
-    pub(super) fn fresh(&self) -> Option<(&Arc<Join>, &Node, &Node)> {
+    pub(super) fn unstarted_inputs(&self) -> Option<(&Arc<Join>, &Node, &Node)> {
         match &self.later[..] {
             [Pair { left: Side::Node(left), right: Side::Node(right), .. }]
                 if self.pass.is_none() && self.lookups.is_none() =>
@@ -122,11 +122,11 @@ impl JoinNode {
             self.later.clear();
             return Ok(());
         }
-        let few = few(lookup).await?;
+        let few = lookup_threshold(lookup).await?;
         let (mut first, mut count) = (VecDeque::new(), 0);
         while count <= few {
             let Some(batch) = left.next_boxed(cx).await? else {
-                self.lookups = look_up(Node::Ahead(first, None));
+                self.lookups = look_up(Node::ReadAhead(first, None));
                 self.later.clear();
                 return Ok(());
             };
@@ -134,7 +134,7 @@ impl JoinNode {
             first.push_back(batch);
         }
         let rest = std::mem::replace(&mut **left, Node::One(true));
-        **left = Node::Ahead(first, Some(Box::new(rest)));
+        **left = Node::ReadAhead(first, Some(Box::new(rest)));
         Ok(())
     }
 
@@ -168,9 +168,9 @@ impl JoinNode {
 }
 
 /// Returns the largest number of left rows for which index lookups are preferred to a hash join.
-pub(super) async fn few(lookup: &Lookup) -> SqlResult<usize> {
+pub(super) async fn lookup_threshold(lookup: &Lookup) -> SqlResult<usize> {
     let rows = lookup.table.store.rows_at_most().await?;
-    Ok(usize::try_from(rows / ROWS_PER_LOOKUP).map_or(FEW_MAX, |few| few.min(FEW_MAX)))
+    Ok(usize::try_from(rows / ROWS_PER_LOOKUP).map_or(LOOKUP_ROWS_MAX, |few| few.min(LOOKUP_ROWS_MAX)))
 }
 
 /// Reads the right input and, depending on its size, starts a hash probe or a block nested loop.
@@ -194,7 +194,7 @@ async fn begin(join: &Arc<Join>, mut pair: Pair, cx: &mut Cx<'_>) -> SqlResult<P
         Side::Stored(stored) => (stored, build.into_budget()),
         Side::Node(_) => build.store(right, cx).await?,
     };
-    Ok(Pass::Blocks(Box::new(Blocks::new(join.clone(), left, stored, budget))))
+    Ok(Pass::Blocks(Box::new(BlockNestedLoop::new(join.clone(), left, stored, budget))))
 }
 
 impl Side {

@@ -8,17 +8,17 @@ const BITS: u64 = 16;
 const ENTRY: u64 = 64;
 
 /// A Bloom filter, with one hash function, over the keys of spilled right rows.
-pub(super) struct OnDisk {
+pub(super) struct SpilledKeyFilter {
     words: Vec<u64>,
 }
 
-impl OnDisk {
+impl SpilledKeyFilter {
     /// Creates an empty filter, which takes 1/32 of the join's memory budget.
-    pub(super) fn new(budget: &mut Budget) -> OnDisk {
+    pub(super) fn new(budget: &mut Budget) -> SpilledKeyFilter {
         let bits = (budget.limit() as u64 / ENTRY * BITS).next_power_of_two().max(u64::BITS.into());
         let words = vec![0; (bits / u64::from(u64::BITS)) as usize];
         budget.take(size_of_val(&words[..]));
-        OnDisk { words }
+        SpilledKeyFilter { words }
     }
 
     /// Returns the word index and bit mask for a hash. The lowest bits are skipped because they select the partition.

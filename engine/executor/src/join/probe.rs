@@ -10,7 +10,7 @@ use sextant_tables::turn;
 use sextant_tables::turn::Pace;
 use sextant_values::SqlResult;
 
-use super::build::Divided;
+use super::build::SpilledBuild;
 use super::rows::JoinRows;
 use super::table::Table;
 use super::{Pair, Side};
@@ -23,7 +23,7 @@ pub(super) struct Probe {
     join: Arc<Join>,
     left: Source,
     table: Table,
-    divided: Option<Divided>,
+    divided: Option<SpilledBuild>,
     partitions: Option<Partitions>,
     /// The current batch of left rows. `row` is the index of the one that is probing.
     batch: RowBatch,
@@ -55,7 +55,7 @@ enum Stop {
 }
 
 impl Probe {
-    pub(super) fn new(join: Arc<Join>, left: Source, table: Table, divided: Option<Divided>) -> Probe {
+    pub(super) fn new(join: Arc<Join>, left: Source, table: Table, divided: Option<SpilledBuild>) -> Probe {
         let found = if join.kind == JoinKind::Full { vec![false; table.len()] } else { Vec::new() };
         Probe {
             scratch: join.scratch(),
@@ -78,7 +78,7 @@ impl Probe {
         loop {
             match self.fill(cx, &mut out)? {
                 Stop::Full if out.len() >= BATCH => return Ok(Some(out)),
-                Stop::Full => turn::give_way().await,
+                Stop::Full => turn::yield_if_due().await,
                 Stop::Flush(n) => {
                     if let Some(partitions) = &mut self.partitions {
                         partitions.flush(n).await?;
@@ -148,7 +148,7 @@ impl Probe {
                     *mark = true;
                 }
                 // Semi and anti joins return no right columns, so they stop after the first match.
-                let is_enough = found && self.join.kind.gives_left();
+                let is_enough = found && self.join.kind.outputs_left_only();
                 looking.candidate = if is_enough { None } else { self.table.after(n) };
                 if out.len() >= BATCH || pace.is_over() {
                     self.looking = Some(looking);
@@ -186,7 +186,7 @@ impl Probe {
     }
 }
 
-impl Divided {
+impl SpilledBuild {
     /// Returns the partition of a key if that partition has spilled and may contain right rows with the key.
     fn on_disk(&self, key: &[u8]) -> Option<usize> {
         let hash = hash_of(self.level, key);

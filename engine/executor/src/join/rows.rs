@@ -44,7 +44,7 @@ pub(super) trait JoinRows {
 
 impl JoinRows for Join {
     fn width(&self) -> usize {
-        self.left_width + if self.kind.gives_left() { 0 } else { self.right_width }
+        self.left_width + if self.kind.outputs_left_only() { 0 } else { self.right_width }
     }
 
     fn gives_alone(&self, matched: bool) -> bool {
@@ -62,7 +62,7 @@ impl JoinRows for Join {
         scratch: &mut RowBatch,
         out: &mut RowBatch,
     ) -> SqlResult<bool> {
-        if !self.kind.gives_left() {
+        if !self.kind.outputs_left_only() {
             return self.pair(rows, eval, out);
         }
         if self.filter.is_none() {

@@ -7,7 +7,7 @@ use foldhash::fast::RandomState;
 use sextant_tables::spill::Budget;
 use sextant_values::Datum;
 
-use crate::spill::held;
+use crate::spill::row_size;
 
 /// The memory overhead per row, in bytes: a link to the next row and a match flag.
 const ROW: usize = 16;
@@ -41,7 +41,7 @@ impl Table {
     /// Adds a row. A row without a key is stored, but no lookup finds it.
     pub(super) fn push(&mut self, key: Option<Vec<u8>>, row: Vec<Datum>) {
         let n = self.rows.len();
-        let mut bytes = held(&row) + ROW;
+        let mut bytes = row_size(&row) + ROW;
         if let Some(key) = key {
             match self.chains.entry(key) {
                 Entry::Occupied(mut chain) => {
@@ -107,7 +107,7 @@ impl Drain {
             (self.key, self.at) = (key, chain.first);
         }
         let row = std::mem::take(&mut self.rows[self.at]);
-        budget.give(held(&row) + ROW);
+        budget.give(row_size(&row) + ROW);
         self.at = self.next[self.at];
         Some((&self.key, row))
     }

@@ -1,12 +1,12 @@
 //! Implements the server-side large object functions, such as `lo_open`, `loread` and `lowrite`.
 
-use sextant_catalog::{CatalogView, Commented, Rights};
-use sextant_query::expr::Wish;
+use sextant_catalog::{CatalogSnapshot, ObjectAddress, PrivilegeSet};
+use sextant_query::expr::LargeObjectOp;
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::owners::{Object, look_up, refuse_owner};
+use super::owners::{LargeObjectMetadata, check_owner, look_up};
 use super::pages::Pages;
 use super::{find, open, owners};
 
@@ -24,13 +24,13 @@ fn invalid(message: String) -> SqlError {
 
 /// Executes a large object function as part of the calling statement.
 pub async fn run(
-    wish: Wish,
+    wish: LargeObjectOp,
     db: &OpenDatabase,
     ctx: &SessionContext,
     txn: &mut Transaction,
 ) -> SqlResult<Datum> {
     let refuses = ctx.session().read_only || db.is_replica();
-    if refuses && (wish.writes() || matches!(wish, Wish::Open(_, mode) if mode & WRITE != 0)) {
+    if refuses && (wish.writes() || matches!(wish, LargeObjectOp::Open(_, mode) if mode & WRITE != 0)) {
         let message = "cannot write large objects in a read-only transaction";
         return Err(SqlError::new(sqlstate::READ_ONLY_TRANSACTION, message));
     }
@@ -45,38 +45,38 @@ pub async fn run(
 struct Calls<'a> {
     db: &'a OpenDatabase,
     ctx: &'a SessionContext,
-    view: &'a CatalogView,
+    view: &'a CatalogSnapshot,
 }
 
 impl Calls<'_> {
-    async fn run(&self, wish: Wish, txn: &mut Transaction) -> SqlResult<Datum> {
+    async fn run(&self, wish: LargeObjectOp, txn: &mut Transaction) -> SqlResult<Datum> {
         let pages = Pages::of(self.view)?;
         Ok(match wish {
-            Wish::Create(oid) => Datum::Oid(self.create(txn, oid).await?),
-            Wish::CreateOf(oid, bytes) => {
+            LargeObjectOp::Create(oid) => Datum::Oid(self.create(txn, oid).await?),
+            LargeObjectOp::FromBytea(oid, bytes) => {
                 let oid = self.create(txn, oid).await?;
                 pages.write(txn, oid, (0, &bytes)).await?;
                 Datum::Oid(oid)
             }
-            Wish::Unlink(oid) => {
+            LargeObjectOp::Unlink(oid) => {
                 let newest = txn.newest();
                 let object = find(self.view, &newest, oid).await?;
-                refuse_owner(self.view, self.ctx, &object)?;
+                check_owner(self.view, self.ctx, &object)?;
                 open::close_all(txn, oid);
                 owners::remove(self.view, txn, &object).await?;
                 pages.truncate(txn, oid, 0).await?;
-                let on = Commented::LargeObject(oid);
-                if self.view.comment(on.place()).is_some() {
+                let on = ObjectAddress::LargeObject(oid);
+                if self.view.comment(on.object_key()).is_some() {
                     self.db.catalog.comment(txn, on, None).await?;
                 }
                 Datum::Int4(1)
             }
-            Wish::Open(oid, mode) => Datum::Int4(self.open(txn, oid, mode).await?),
-            Wish::Close(descriptor) => {
+            LargeObjectOp::Open(oid, mode) => Datum::Int4(self.open(txn, oid, mode).await?),
+            LargeObjectOp::Close(descriptor) => {
                 open::close(txn, descriptor)?;
                 Datum::Int4(0)
             }
-            Wish::Read(descriptor, count) => {
+            LargeObjectOp::Read(descriptor, count) => {
                 let (object, at, snapshot) = {
                     let open = open::get(txn, descriptor)?;
                     (open.object, open.at, open.snapshot.clone())
@@ -86,14 +86,14 @@ impl Calls<'_> {
                 open::get(txn, descriptor)?.at += read.len() as i64;
                 Datum::Bytea(read.into())
             }
-            Wish::Write(descriptor, bytes) => {
+            LargeObjectOp::Write(descriptor, bytes) => {
                 let (object, at) = Self::to_write(txn, descriptor)?;
                 refuse_beyond(at.saturating_add(bytes.len() as i64), "size")?;
                 pages.write(txn, object, (at, &bytes)).await?;
                 open::get(txn, descriptor)?.at += bytes.len() as i64;
                 Datum::Int4(bytes.len() as i32)
             }
-            Wish::Seek(descriptor, offset, whence) => {
+            LargeObjectOp::Seek(descriptor, offset, whence) => {
                 let (object, at, snapshot) = {
                     let open = open::get(txn, descriptor)?;
                     (open.object, open.at, open.snapshot.clone())
@@ -114,8 +114,8 @@ impl Calls<'_> {
                 open::get(txn, descriptor)?.at = to;
                 Datum::Int8(to)
             }
-            Wish::Tell(descriptor) => Datum::Int8(open::get(txn, descriptor)?.at),
-            Wish::Truncate(descriptor, length) => {
+            LargeObjectOp::Tell(descriptor) => Datum::Int8(open::get(txn, descriptor)?.at),
+            LargeObjectOp::Truncate(descriptor, length) => {
                 let (object, _) = Self::to_write(txn, descriptor)?;
                 if !(0..=BYTES_MAX).contains(&length) {
                     return Err(invalid(format!("invalid large object truncation target: {length}")));
@@ -123,9 +123,13 @@ impl Calls<'_> {
                 pages.truncate(txn, object, length).await?;
                 Datum::Int4(0)
             }
-            Wish::Get(oid, from, count) => {
+            LargeObjectOp::Get(oid, from, count) => {
                 let snapshot = txn.snapshot();
-                find(self.view, &snapshot, oid).await?.must_let(self.view, self.ctx, Rights::SELECT)?;
+                find(self.view, &snapshot, oid).await?.check_privilege(
+                    self.view,
+                    self.ctx,
+                    PrivilegeSet::SELECT,
+                )?;
                 let count = if count < 0 { pages.size(&snapshot, oid).await? - from } else { count };
                 if count > READ_MAX {
                     let message = "large object read request is too large";
@@ -133,9 +137,13 @@ impl Calls<'_> {
                 }
                 Datum::Bytea(pages.read(&snapshot, oid, (from, count.max(0))).await?.into())
             }
-            Wish::Put(oid, at, bytes) => {
+            LargeObjectOp::Put(oid, at, bytes) => {
                 let newest = txn.newest();
-                find(self.view, &newest, oid).await?.must_let(self.view, self.ctx, Rights::UPDATE)?;
+                find(self.view, &newest, oid).await?.check_privilege(
+                    self.view,
+                    self.ctx,
+                    PrivilegeSet::UPDATE,
+                )?;
                 refuse_beyond(at.saturating_add(bytes.len() as i64), "size")?;
                 pages.write(txn, oid, (at, &bytes)).await?;
                 Datum::text("")
@@ -153,7 +161,7 @@ impl Calls<'_> {
                 oid = fresh;
             }
         }
-        owners::put(self.view, txn, &Object::new(oid, self.ctx.role())).await?;
+        owners::put(self.view, txn, &LargeObjectMetadata::new(oid, self.ctx.role())).await?;
         Ok(oid)
     }
 
@@ -165,10 +173,10 @@ impl Calls<'_> {
         let snapshot = if writes { txn.newest() } else { txn.snapshot() };
         let object = find(self.view, &snapshot, oid).await?;
         if mode & READ != 0 {
-            object.must_let(self.view, self.ctx, Rights::SELECT)?;
+            object.check_privilege(self.view, self.ctx, PrivilegeSet::SELECT)?;
         }
         if writes {
-            object.must_let(self.view, self.ctx, Rights::UPDATE)?;
+            object.check_privilege(self.view, self.ctx, PrivilegeSet::UPDATE)?;
         }
         Ok(open::open(txn, oid, (!writes).then_some(snapshot)))
     }

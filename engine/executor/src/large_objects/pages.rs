@@ -5,7 +5,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use sextant_catalog::large_objects;
-use sextant_catalog::{CatalogView, IndexInfo, TableInfo, relation, stored};
+use sextant_catalog::{CatalogSnapshot, IndexInfo, TableInfo, relation, stored};
 use sextant_pages::btree::Direction;
 use sextant_tables::table::{IndexScan, RowBatch, RowId};
 use sextant_tables::txn::{Snapshot, Transaction};
@@ -63,7 +63,7 @@ impl Walk<'_> {
 }
 
 impl Pages {
-    pub(super) fn of(view: &CatalogView) -> SqlResult<Pages> {
+    pub(super) fn of(view: &CatalogSnapshot) -> SqlResult<Pages> {
         large_objects(view).map(|(table, _)| Pages { table: table.clone() })
     }
 
@@ -123,7 +123,7 @@ impl Pages {
             // A short page is padded with zeros unless it is the last page.
             let missing = (start + PAGE - at).clamp(0, end - at);
             if missing > 0 && at < end {
-                match self.has_behind(snapshot, object, page.number).await? {
+                match self.has_page_after(snapshot, object, page.number).await? {
                     true => {
                         read.resize(read.len() + missing as usize, 0);
                         at += missing;
@@ -135,7 +135,7 @@ impl Pages {
         Ok(read)
     }
 
-    async fn has_behind(&self, snapshot: &Snapshot, object: u32, page: i64) -> SqlResult<bool> {
+    async fn has_page_after(&self, snapshot: &Snapshot, object: u32, page: i64) -> SqlResult<bool> {
         Ok(self.walk(snapshot, object, page + 1, Direction::Forward)?.next().await?.is_some())
     }
 

@@ -4,28 +4,28 @@
 //! one with the same key is undone before waiting. So when two transactions insert the same key at once, one inserts it and the
 //! other finds it, and they do not deadlock.
 
-use sextant_catalog::{Events, RowBatch, TableInfo, relation};
+use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
 use sextant_query::bind::{deferrable_arbiter, no_arbiter};
 use sextant_query::expr::Expr;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::dml::{Change, Conflict, Progress, Sets};
-use super::policies::{Asked, ask_policies};
+use super::dml::{Conflict, ModifyProgress, ModifyTable, SetClause};
+use super::policies::{PolicyRowKind, check_policies};
 use super::target::decode_newest;
 use crate::Cx;
 use crate::node::Node;
 
-impl Change {
+impl ModifyTable {
     pub(crate) async fn run_insert_or(
         &self,
         mut node: Node,
         conflict: &Conflict,
         cx: &mut Cx<'_>,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let one_by_one = self.is_seen_before();
+        let one_by_one = self.has_before_insert_triggers();
         while let Some(batch) = node.next_boxed(cx).await? {
             if !one_by_one && (batch.len() == 1 || !self.sees_earlier_rows()) {
                 self.insert_all_or(batch, conflict, cx, changed).await?;
@@ -47,12 +47,13 @@ impl Change {
         rows: RowBatch,
         conflict: &Conflict,
         cx: &mut Cx<'_>,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         if rows.is_empty() {
             return Ok(());
         }
-        for (leaf, rows) in self.leaves.finish_all(rows, &self.guards.inserted, cx).await? {
+        for (leaf, rows) in self.leaves.route_and_validate_all(rows, &self.policy_checks.inserted, cx).await?
+        {
             for row in rows.into_rows() {
                 self.insert_or(leaf, row, conflict, cx, changed).await?;
             }
@@ -66,7 +67,7 @@ impl Change {
         row: Vec<Datum>,
         conflict: &Conflict,
         cx: &mut Cx<'_>,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let (table, arbiters) =
             (&self.leaves.get(leaf).table, conflict.arbiters[leaf].as_ref().map_err(Clone::clone)?);
@@ -74,10 +75,10 @@ impl Change {
             let Some(other) = relation::insert_or_find(cx.txn, table, arbiters, &row).await? else {
                 let mut one = RowBatch::new(row.len());
                 one.push(row);
-                return self.inserted(leaf, one, cx, changed).await;
+                return self.after_insert(leaf, one, cx, changed).await;
             };
             match &conflict.update {
-                None => return refuse_unseen(table, other, cx).await,
+                None => return check_conflict_visible(table, other, cx).await,
                 Some((sets, filter)) => {
                     let there = self.lock_other((leaf, other), &row, arbiters, sets, cx).await?;
                     if let Some(there) = there {
@@ -96,11 +97,12 @@ impl Change {
         (leaf, other): (usize, RowId),
         row: &[Datum],
         arbiters: &[u32],
-        sets: &Sets,
+        sets: &SetClause,
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let (mut bytes, leaf) = (Vec::new(), self.leaves.get(leaf));
-        let sets_key = !sets.keys.is_empty() || sets.set().any(|column| leaf.keys.contains(&column));
+        let sets_key =
+            !sets.keys.is_empty() || sets.assigned_columns().any(|column| leaf.keys.contains(&column));
         let lock = if sets_key { RowLock::Update } else { RowLock::NoKeyUpdate };
         let outcome = match leaf.table.store.lock_row(cx.txn, other, lock, LockWait::Block, &mut bytes).await
         {
@@ -119,11 +121,11 @@ impl Change {
             }
         }
         let there = decode_newest(&leaf.table, other, &bytes, cx).await?;
-        if !relation::share_key(&leaf.table, arbiters, &there, row)? {
+        if !relation::have_same_key(&leaf.table, arbiters, &there, row)? {
             return Ok(None);
         }
-        let mut there = leaf.shared(there);
-        there.extend(leaf.shared(row.to_vec()));
+        let mut there = leaf.to_target_layout(there);
+        there.extend(leaf.to_target_layout(row.to_vec()));
         Ok(Some(there))
     }
 
@@ -131,17 +133,18 @@ impl Change {
         &self,
         other: (usize, RowId),
         there: Vec<Datum>,
-        (sets, filter): (&Sets, Option<&Expr>),
+        (sets, filter): (&SetClause, Option<&Expr>),
         cx: &mut Cx<'_>,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         if let Some(filter) = filter
             && !cx.compute(&mut |eval| filter.is_true(&there, eval)).await?
         {
             return Ok(());
         }
-        ask_policies(&self.table, &self.guards.to_update, (&there, Asked::Conflicting), cx).await?;
-        let new = match self.before(other.0, Events::UPDATE).cloned() {
+        check_policies(&self.table, &self.policy_checks.to_update, (&there, PolicyRowKind::Conflicting), cx)
+            .await?;
+        let new = match self.before_row_triggers(other.0, TriggerEventSet::UPDATE).cloned() {
             Some(triggers) => self.triggered_row(&triggers, other, sets, &there, cx).await?,
             None => Some(self.new_row(other, sets, &there, cx).await?),
         };
@@ -155,7 +158,7 @@ impl Change {
 }
 
 /// Fails with a serialization error if DO NOTHING, at REPEATABLE READ or above, conflicts with a row that the snapshot cannot see.
-async fn refuse_unseen(table: &TableInfo, other: RowId, cx: &mut Cx<'_>) -> SqlResult<()> {
+async fn check_conflict_visible(table: &TableInfo, other: RowId, cx: &mut Cx<'_>) -> SqlResult<()> {
     if cx.txn.isolation().keeps_snapshot() {
         let mut snapshot = cx.txn.snapshot();
         // The current statement may have inserted the conflicting row itself.
@@ -179,7 +182,7 @@ pub(crate) fn arbiters_of(
         Some(named) => {
             let named = table.indexes.iter().filter(|index| named.contains(&index.oid));
             named
-                .map(|index| leaf.index_for(table, index).ok_or_else(no_arbiter))
+                .map(|index| leaf.matching_index(table, index).ok_or_else(no_arbiter))
                 .collect::<SqlResult<_>>()?
         }
         None => {

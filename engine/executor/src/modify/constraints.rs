@@ -1,7 +1,7 @@
 //! Computes the generated columns of a new row, and checks its NOT NULL and CHECK constraints.
 
 use sextant_catalog::{ColumnInfo, RowBatch, TableInfo};
-use sextant_query::bind::{Check, Membership, Rules};
+use sextant_query::bind::{BoundCheck, PartitionConstraint, RowConstraints};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate, text_of};
 
 use crate::Cx;
@@ -11,7 +11,7 @@ use crate::Cx;
     async_fn_in_trait,
     reason = "callers know the one implementing type, and so that its futures are Send"
 )]
-pub trait ApplyRules {
+pub trait EnforceConstraints {
     /// Computes the generated columns of a row.
     async fn complete(&self, row: &mut [Datum], cx: &mut Cx<'_>) -> SqlResult<()>;
 
@@ -26,7 +26,7 @@ pub trait ApplyRules {
     async fn ask(&self, table: &TableInfo, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()>;
 }
 
-impl ApplyRules for Rules {
+impl EnforceConstraints for RowConstraints {
     async fn complete(&self, row: &mut [Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
         if self.generated.is_empty() {
             return Ok(());
@@ -59,7 +59,7 @@ impl ApplyRules for Rules {
         }
         cx.compute(&mut |eval| {
             let mut asked = self.domains.iter().filter(|(n, _)| columns.contains(n));
-            asked.try_for_each(|(n, rules)| rules.ask(&row[*n], eval))
+            asked.try_for_each(|(n, rules)| rules.check(&row[*n], eval))
         })
         .await
     }
@@ -77,7 +77,11 @@ impl ApplyRules for Rules {
 }
 
 /// Fails with `23514` if the row is outside the partition's bounds.
-pub(super) fn check_bound(membership: &Membership, table: &TableInfo, row: &[Datum]) -> SqlResult<()> {
+pub(super) fn check_bound(
+    membership: &PartitionConstraint,
+    table: &TableInfo,
+    row: &[Datum],
+) -> SqlResult<()> {
     if membership.admits(row)? { Ok(()) } else { Err(outside_bound(table, row)) }
 }
 
@@ -107,7 +111,12 @@ pub fn check_not_null(table: &TableInfo, row: &[Datum]) -> SqlResult<()> {
 }
 
 /// Fails with `23514` if a CHECK constraint is false for the row. A NULL result passes.
-pub async fn check_row(table: &TableInfo, checks: &[Check], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+pub async fn check_row(
+    table: &TableInfo,
+    checks: &[BoundCheck],
+    row: &[Datum],
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
     if checks.is_empty() {
         return Ok(());
     }
@@ -125,11 +134,11 @@ pub async fn check_row(table: &TableInfo, checks: &[Check], row: &[Datum], cx: &
 /// Enforces WITH CHECK OPTION. Fails with `44000` if a new row is not visible through the view by which it was written.
 pub(crate) async fn check_views(
     table: &TableInfo,
-    checks: &[Check],
+    checks: &[BoundCheck],
     row: &[Datum],
     cx: &mut Cx<'_>,
 ) -> SqlResult<()> {
-    for Check { name, condition } in checks {
+    for BoundCheck { name, condition } in checks {
         if !cx.compute(&mut |eval| condition.is_true(row, eval)).await? {
             let message = format!("new row violates check option for view \"{name}\"");
             return Err(SqlError::new(sqlstate::CHECK_OPTION_VIOLATION, message).detail(failing(table, row)));

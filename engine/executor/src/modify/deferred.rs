@@ -5,62 +5,62 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
-use sextant_catalog::deferred::{Deferred, PendingCheck, UniqueCheck};
+use sextant_catalog::deferred::{DeferredChecks, PendingCheck, UniqueCheck};
 use sextant_catalog::{ForeignAction, relation};
-use sextant_query::bind::{Binder, Link};
+use sextant_query::bind::{Binder, ForeignKeyLink};
 use sextant_tables::turn;
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlError, SqlResult};
 
-use super::foreign_keys::{must_be_there_if_needed, must_not_be_needed};
+use super::foreign_keys::{check_not_referenced, lock_referenced_row_if_used};
 use crate::{ChangedRow, Cx};
 
 /// A queued foreign key check or constraint trigger call.
-pub enum Check {
+pub enum DeferredCheck {
     /// Checks that the key exists in the referenced table, if a row still references it.
-    Refers(Arc<Link>, Vec<Datum>),
+    KeyExists(Arc<ForeignKeyLink>, Vec<Datum>),
     /// Checks that no row still references a key that was removed from the referenced table.
-    Gone(Arc<Link>, Vec<Datum>),
+    KeyUnreferenced(Arc<ForeignKeyLink>, Vec<Datum>),
     /// Fires a constraint trigger for a row. The index selects one of the table's triggers.
-    Fire(Arc<ChangedRow>, usize),
+    Trigger(Arc<ChangedRow>, usize),
 }
 
-impl PendingCheck for Check {
+impl PendingCheck for DeferredCheck {
     fn constraint(&self) -> u32 {
         match self {
-            Check::Refers(link, _) | Check::Gone(link, _) => link.key.oid,
-            Check::Fire(row, n) => row.triggers.all[*n].info.oid,
+            DeferredCheck::KeyExists(link, _) | DeferredCheck::KeyUnreferenced(link, _) => link.key.oid,
+            DeferredCheck::Trigger(row, n) => row.triggers.all[*n].info.oid,
         }
     }
 
     fn table(&self) -> u32 {
         match self {
-            Check::Refers(link, _) => link.child.oid,
-            Check::Gone(link, _) => link.parent.oid,
-            Check::Fire(row, _) => row.triggers.relation.2,
+            DeferredCheck::KeyExists(link, _) => link.child.oid,
+            DeferredCheck::KeyUnreferenced(link, _) => link.parent.oid,
+            DeferredCheck::Trigger(row, _) => row.triggers.relation.2,
         }
     }
 }
 
 /// Whether the transaction has any state for deferrable constraints.
 pub(crate) fn has_checks(txn: &Transaction) -> bool {
-    txn.attached::<Deferred>().is_some()
+    txn.attached::<DeferredChecks>().is_some()
 }
 
 /// Runs the queued constraint checks that are due at the end of a statement.
 pub async fn end_statement(cx: &mut Cx<'_>) -> SqlResult<()> {
-    let checks = match cx.txn.attached_mut::<Deferred>() {
+    let checks = match cx.txn.attached_mut::<DeferredChecks>() {
         None => return Ok(()),
         Some(deferred) => deferred.end_statement(),
     };
-    ask(checks, cx).await
+    run_checks(checks, cx).await
 }
 
 /// Runs checks that have become due.
-pub async fn ask(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut Cx<'_>) -> SqlResult<()> {
+pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut Cx<'_>) -> SqlResult<()> {
     let mut links = CurrentLinks::default();
     for check in checks {
-        turn::give_way().await;
+        turn::yield_if_due().await;
         // Start a new command, so that the check sees all changes so far.
         cx.txn.begin_statement();
         let check: &(dyn Any + Send + Sync) = &*check;
@@ -68,19 +68,19 @@ pub async fn ask(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut Cx<'_>) -> SqlResu
             let view = cx.db.catalog.view(Some(cx.txn));
             let Some(table) = view.table(*table) else { continue };
             let Some(index) = table.indexes.iter().find(|i| i.oid == *index) else { continue };
-            relation::ask_unique(cx.txn, table, index, *row).await?;
+            relation::check_deferred_unique(cx.txn, table, index, *row).await?;
             continue;
         }
         match check.downcast_ref().ok_or_else(|| SqlError::internal("unknown kind of deferred check"))? {
-            Check::Refers(link, key) => {
+            DeferredCheck::KeyExists(link, key) => {
                 let Some(current) = links.get(link, cx)? else { continue };
-                must_be_there_if_needed(&current, &current.retyped_key(link, key)?, cx).await?;
+                lock_referenced_row_if_used(&current, &current.retyped_key(link, key)?, cx).await?;
             }
-            Check::Gone(link, key) => {
+            DeferredCheck::KeyUnreferenced(link, key) => {
                 let Some(current) = links.get(link, cx)? else { continue };
-                must_not_be_needed(&current, key, ForeignAction::NoAction, cx).await?;
+                check_not_referenced(&current, key, ForeignAction::NoAction, cx).await?;
             }
-            Check::Fire(row, n) => row.fire_deferred(*n, cx).await?,
+            DeferredCheck::Trigger(row, n) => row.fire_deferred(*n, cx).await?,
         }
     }
     Ok(())
@@ -92,12 +92,16 @@ pub async fn ask(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut Cx<'_>) -> SqlResu
 struct CurrentLinks {
     catalog_version: u64,
     /// The rebound foreign keys, by the OIDs of the constraint, the referencing table and the referenced table.
-    rebound: BTreeMap<(u32, u32, u32), Option<Arc<Link>>>,
+    rebound: BTreeMap<(u32, u32, u32), Option<Arc<ForeignKeyLink>>>,
 }
 
 impl CurrentLinks {
     /// Returns `None` if the constraint no longer exists.
-    fn get(&mut self, queued: &Arc<Link>, cx: &mut Cx<'_>) -> SqlResult<Option<Arc<Link>>> {
+    fn get(
+        &mut self,
+        queued: &Arc<ForeignKeyLink>,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<Arc<ForeignKeyLink>>> {
         let view = cx.db.catalog.view(Some(cx.txn));
         if view.version == queued.catalog_version {
             return Ok(Some(queued.clone()));
@@ -107,7 +111,9 @@ impl CurrentLinks {
         }
         Ok(match self.rebound.entry((queued.key.oid, queued.child.oid, queued.parent.oid)) {
             Entry::Occupied(known) => known.get().clone(),
-            Entry::Vacant(new) => new.insert(Binder::new(cx.db, cx.ctx, view, &[])?.relink(queued)?).clone(),
+            Entry::Vacant(new) => {
+                new.insert(Binder::new(cx.db, cx.ctx, view, &[])?.rebind_foreign_key(queued)?).clone()
+            }
         })
     }
 }

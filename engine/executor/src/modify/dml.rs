@@ -6,13 +6,13 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Events, Firing, RowBatch, TableInfo, relation};
+use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, TriggerFiringTime, relation};
 use sextant_query::bind::{
-    BoundChange, BoundDelete, BoundInsert, BoundMerge, BoundUpdate, Check, Guards, OnConflict, Referential,
-    Source, Triggers,
+    BoundCheck, BoundDelete, BoundInsert, BoundMerge, BoundModifyingCte, BoundUpdate, ForeignKeyGraph,
+    InsertSource, OnConflict, RowSecurityChecks, Triggers,
 };
 use sextant_query::expr::Expr;
-use sextant_query::plan::{Plan, Shown, Watch};
+use sextant_query::plan::{ExplainOutput, Instrumentation, Plan};
 use sextant_query::session::debug_switches::Rewrites;
 use sextant_query::{functions, plan};
 use sextant_tables::table::RowId;
@@ -22,50 +22,50 @@ use sextant_values::{Datum, SqlResult};
 
 use super::conflict::arbiters_of;
 use super::constraints::check_views;
-use super::foreign_keys::Changes;
-use super::leaves::{Leaf, Leaves};
+use super::foreign_keys::AfterEventQueue;
+use super::leaves::{LeafTable, Leaves};
 use super::loading;
 use super::merge::Merge;
-use super::moving::{move_row, moves_away};
-use super::returned::{Returned, ReturnedRows};
-use super::target::{Rows, Target, Version, lock_for};
+use super::moving::{move_row, trigger_moved_row_error};
+use super::returned::{ReturnedRows, ReturnedRowsBuilder};
+use super::target::{Target, TargetRows, TargetVersion, lock_for};
 use super::triggers::FireTriggers;
 use crate::node::{Node, project};
-use crate::{Cx, Unsettled};
+use crate::{Cx, PendingCteEvents};
 
 /// The plan of an INSERT, UPDATE, DELETE or MERGE statement.
 #[derive(Debug)]
-pub struct Change {
+pub struct ModifyTable {
     pub table: Arc<TableInfo>,
-    pub kind: Kind,
+    pub kind: ModifyKind,
     /// The tables that store the target's rows: the table itself, or its partitions or child tables.
     pub leaves: Leaves,
     /// The foreign keys and triggers that the statement may invoke.
-    pub referential: Referential,
+    pub referential: ForeignKeyGraph,
     /// The RETURNING expressions, over the target row followed by the joined columns. Empty without RETURNING.
     pub returning: Vec<Expr>,
     /// The RETURNING expressions for rows updated by ON CONFLICT. Empty unless they use `xmax`, which distinguishes updated from
     /// inserted rows.
     replaced: Vec<Expr>,
     /// The WITH CHECK OPTION conditions that new rows must satisfy.
-    view_checks: Vec<Check>,
+    view_checks: Vec<BoundCheck>,
     /// The row-level security conditions that rows must satisfy.
-    pub(crate) guards: Guards,
+    pub(crate) policy_checks: RowSecurityChecks,
 }
 
 /// The kind of a data-modifying statement, with its plan.
 #[derive(Debug)]
-pub enum Kind {
+pub enum ModifyKind {
     /// An INSERT, whose plan produces rows with all columns of the table.
     Insert(Plan, Option<Conflict>),
-    Update(Rows, Sets),
-    Delete(Rows),
+    Update(TargetRows, SetClause),
+    Delete(TargetRows),
     Merge(Box<Merge>),
 }
 
 /// The SET clause of an UPDATE.
 #[derive(Debug)]
-pub struct Sets {
+pub struct SetClause {
     /// Each assigned column with its new value, an expression over the old row and the joined columns.
     pub values: Vec<(usize, Expr)>,
     /// The columns of unique keys that are assigned or generated, even if their values do not change.
@@ -78,36 +78,36 @@ pub struct Conflict {
     /// For each leaf table, the OIDs of its arbiter indexes, or the error to raise if a row is routed to it.
     pub(crate) arbiters: Vec<SqlResult<Vec<u32>>>,
     /// The SET clause and WHERE condition of DO UPDATE, over the existing row followed by the proposed row.
-    pub update: Option<(Sets, Option<Expr>)>,
+    pub update: Option<(SetClause, Option<Expr>)>,
 }
 
 /// The index of the leaf table that receives a new row, and the row in that table's column order.
-pub(crate) type New = (usize, Vec<Datum>);
+pub(crate) type RoutedRow = (usize, Vec<Datum>);
 
 /// The result of a data-modifying statement: its row count and its RETURNING rows.
-pub struct Changed {
+pub struct ModifyResult {
     pub count: u64,
     pub returned: ReturnedRows,
 }
 
 /// The row count, RETURNING rows and pending foreign key and trigger work that a running statement has accumulated.
-pub struct Progress {
+pub struct ModifyProgress {
     count: u64,
-    returned: Returned,
-    keys: Changes,
+    returned: ReturnedRowsBuilder,
+    keys: AfterEventQueue,
 }
 
-impl Sets {
-    pub fn new(table: &TableInfo, values: Vec<(usize, Expr)>) -> Sets {
+impl SetClause {
+    pub fn new(table: &TableInfo, values: Vec<(usize, Expr)>) -> SetClause {
         let of_key =
             |column: &usize| table.indexes.iter().any(|index| index.is_key() && index.has_column(*column));
         let generated = table.live_columns().filter(|(_, column)| column.generated).map(|(n, _)| n);
         let changed = values.iter().map(|(column, _)| *column).chain(generated);
-        Sets { keys: changed.filter(of_key).collect(), values }
+        SetClause { keys: changed.filter(of_key).collect(), values }
     }
 
     /// Returns the columns that are assigned.
-    pub fn set(&self) -> impl Iterator<Item = usize> {
+    pub fn assigned_columns(&self) -> impl Iterator<Item = usize> {
         self.values.iter().map(|(column, _)| *column)
     }
 
@@ -117,20 +117,20 @@ impl Sets {
     }
 }
 
-impl Change {
-    pub fn of(bound: BoundChange, rewrites: Rewrites) -> Change {
+impl ModifyTable {
+    pub fn of(bound: BoundModifyingCte, rewrites: Rewrites) -> ModifyTable {
         match bound {
-            BoundChange::Insert(bound) => Change::insert(bound, rewrites),
-            BoundChange::Update(bound) => Change::update(bound, rewrites),
-            BoundChange::Delete(bound) => Change::delete(bound, rewrites),
+            BoundModifyingCte::Insert(bound) => ModifyTable::insert(bound, rewrites),
+            BoundModifyingCte::Update(bound) => ModifyTable::update(bound, rewrites),
+            BoundModifyingCte::Delete(bound) => ModifyTable::delete(bound, rewrites),
         }
     }
 
-    pub fn insert(bound: BoundInsert, rewrites: Rewrites) -> Change {
+    pub fn insert(bound: BoundInsert, rewrites: Rewrites) -> ModifyTable {
         let width = bound.table.columns.len();
         let source = match bound.source {
-            Source::Values(rows) => Plan::Values(Arc::new(rows), width),
-            Source::Query(rel) => plan::plan(rel, rewrites),
+            InsertSource::Values(rows) => Plan::Values(Arc::new(rows), width),
+            InsertSource::Query(rel) => plan::plan(rel, rewrites),
         };
         let leaves = Leaves::new(bound.leaves);
         let conflict = bound.conflict.map(|OnConflict { arbiters, has_target, update }| Conflict {
@@ -139,33 +139,33 @@ impl Change {
                 .iter()
                 .map(|leaf| arbiters_of(&leaf.table, &bound.table, has_target.then_some(&arbiters)))
                 .collect(),
-            update: update.map(|(sets, filter)| (Sets::new(&bound.table, sets), filter)),
+            update: update.map(|(sets, filter)| (SetClause::new(&bound.table, sets), filter)),
         });
-        Change {
+        ModifyTable {
             table: bound.table,
-            kind: Kind::Insert(source, conflict),
+            kind: ModifyKind::Insert(source, conflict),
             leaves,
             referential: bound.referential,
             replaced: replaced(&bound.returning.exprs),
             returning: bound.returning.exprs,
             view_checks: bound.view_checks,
-            guards: bound.guards,
+            policy_checks: bound.guards,
         }
     }
 
-    pub fn update(bound: BoundUpdate, rewrites: Rewrites) -> Change {
+    pub fn update(bound: BoundUpdate, rewrites: Rewrites) -> ModifyTable {
         let sees_all = sees_all(&bound.table, &bound.referential);
-        let sets = Sets::new(&bound.table, bound.sets);
+        let sets = SetClause::new(&bound.table, bound.sets);
         let leaves = Leaves::new(bound.leaves);
-        let mut looked_at = of_constraints(&bound.table, &bound.referential);
+        let mut looked_at = constraint_columns(&bound.table, &bound.referential);
         leaves.all().iter().for_each(|leaf| looked_at.extend(leaf.rules.columns()));
         sets.columns(&mut looked_at);
         bound.returning.exprs.iter().for_each(|expr| expr.columns(&mut looked_at));
         bound.view_checks.iter().for_each(|check| check.condition.columns(&mut looked_at));
         bound.guards.columns(&mut looked_at);
-        Change {
-            kind: Kind::Update(
-                Rows::new(&bound.table, bound.found, (!sees_all).then_some(&looked_at), rewrites),
+        ModifyTable {
+            kind: ModifyKind::Update(
+                TargetRows::new(&bound.table, bound.found, (!sees_all).then_some(&looked_at), rewrites),
                 sets,
             ),
             table: bound.table,
@@ -174,16 +174,16 @@ impl Change {
             returning: bound.returning.exprs,
             replaced: Vec::new(),
             view_checks: bound.view_checks,
-            guards: bound.guards,
+            policy_checks: bound.guards,
         }
     }
 
-    pub fn delete(bound: BoundDelete, rewrites: Rewrites) -> Change {
+    pub fn delete(bound: BoundDelete, rewrites: Rewrites) -> ModifyTable {
         let sees_all = sees_all(&bound.table, &bound.referential);
-        let mut looked_at = of_constraints(&bound.table, &bound.referential);
+        let mut looked_at = constraint_columns(&bound.table, &bound.referential);
         bound.returning.exprs.iter().for_each(|expr| expr.columns(&mut looked_at));
-        Change {
-            kind: Kind::Delete(Rows::new(
+        ModifyTable {
+            kind: ModifyKind::Delete(TargetRows::new(
                 &bound.table,
                 bound.found,
                 (!sees_all).then_some(&looked_at),
@@ -195,37 +195,39 @@ impl Change {
             returning: bound.returning.exprs,
             replaced: Vec::new(),
             view_checks: Vec::new(),
-            guards: Guards::default(),
+            policy_checks: RowSecurityChecks::default(),
         }
     }
 
-    pub fn merge(bound: BoundMerge, rewrites: Rewrites) -> Change {
+    pub fn merge(bound: BoundMerge, rewrites: Rewrites) -> ModifyTable {
         let merge = Merge::new(&bound.table, bound.found, bound.whens, rewrites);
-        Change {
+        ModifyTable {
             table: bound.table,
-            kind: Kind::Merge(Box::new(merge)),
+            kind: ModifyKind::Merge(Box::new(merge)),
             leaves: Leaves::new(bound.leaves),
             referential: bound.referential,
             returning: Vec::new(),
             replaced: Vec::new(),
             view_checks: Vec::new(),
-            guards: bound.guards,
+            policy_checks: bound.guards,
         }
     }
 
     /// Adds this statement's plan to the EXPLAIN output.
-    pub fn explain(&self, shown: &mut Shown<'_>) {
+    pub fn explain(&self, shown: &mut ExplainOutput<'_>) {
         let (verb, rows) = match &self.kind {
-            Kind::Insert(source, _) => return shown.change("Insert", &self.table.name, self.place(), source),
-            Kind::Update(rows, _) => ("Update", rows),
-            Kind::Delete(rows) => ("Delete", rows),
-            Kind::Merge(merge) => ("Merge", &merge.rows),
+            ModifyKind::Insert(source, _) => {
+                return shown.modify_table("Insert", &self.table.name, self.place(), source);
+            }
+            ModifyKind::Update(rows, _) => ("Update", rows),
+            ModifyKind::Delete(rows) => ("Delete", rows),
+            ModifyKind::Merge(merge) => ("Merge", &merge.rows),
         };
         match rows {
-            Rows::Scan(scan) | Rows::Current(scan, _) => {
-                shown.change(verb, &self.table.name, self.place(), &Plan::Scan(scan.clone()));
+            TargetRows::Scan(scan) | TargetRows::Current(scan, _) => {
+                shown.modify_table(verb, &self.table.name, self.place(), &Plan::Scan(scan.clone()));
             }
-            Rows::Joined(plan, ..) => shown.change(verb, &self.table.name, self.place(), plan),
+            TargetRows::Joined(plan, ..) => shown.modify_table(verb, &self.table.name, self.place(), plan),
         }
     }
 
@@ -236,16 +238,20 @@ impl Change {
     }
 
     /// Modifies the rows. Also returns the foreign key work and AFTER triggers, which the caller must still run.
-    pub(crate) async fn make(&self, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<(Changed, Changes)> {
-        let returned = Returned::new(self.returning.len());
-        let mut changed = Progress { count: 0, returned, keys: Changes::default() };
-        changed.keys.is_divided = self.leaves.is_divided();
+    pub(crate) async fn modify_rows(
+        &self,
+        cx: &mut Cx<'_>,
+        watch: Option<&Instrumentation>,
+    ) -> SqlResult<(ModifyResult, AfterEventQueue)> {
+        let returned = ReturnedRowsBuilder::new(self.returning.len());
+        let mut changed = ModifyProgress { count: 0, returned, keys: AfterEventQueue::default() };
+        changed.keys.has_child_tables = self.leaves.has_child_tables();
         if let Some(triggers) = self.referential.triggers.get(&self.table.oid) {
             changed.keys.statement = Some((self.table.oid, self.events()));
-            Box::pin(self.fire_statement(triggers, Firing::Before, None, cx)).await?;
+            Box::pin(self.fire_statement(triggers, TriggerFiringTime::Before, None, cx)).await?;
         }
         self.change_rows(cx, watch, &mut changed).await?;
-        if !matches!(self.kind, Kind::Insert(..)) {
+        if !matches!(self.kind, ModifyKind::Insert(..)) {
             // Spread the count evenly over the partitions; the statistics need not be exact.
             let leaves = self.leaves.all();
             let each = changed.count.div_ceil(leaves.len().max(1) as u64);
@@ -255,22 +261,23 @@ impl Change {
             true => ReturnedRows::none(),
             false => Box::pin(changed.returned.finish()).await?,
         };
-        Ok((Changed { count: changed.count, returned }, changed.keys))
+        Ok((ModifyResult { count: changed.count, returned }, changed.keys))
     }
 
     /// Returns the columns that the statement's UPDATE actions assign.
     pub(crate) fn set_columns(&self) -> Vec<usize> {
         match &self.kind {
-            Kind::Update(_, sets) | Kind::Insert(_, Some(Conflict { update: Some((sets, _)), .. })) => {
-                sets.set().collect()
+            ModifyKind::Update(_, sets)
+            | ModifyKind::Insert(_, Some(Conflict { update: Some((sets, _)), .. })) => {
+                sets.assigned_columns().collect()
             }
-            Kind::Merge(merge) => merge.updates().flat_map(Sets::set).collect(),
-            Kind::Insert(..) | Kind::Delete(_) => Vec::new(),
+            ModifyKind::Merge(merge) => merge.updates().flat_map(SetClause::assigned_columns).collect(),
+            ModifyKind::Insert(..) | ModifyKind::Delete(_) => Vec::new(),
         }
     }
 
     /// Returns the triggers of a leaf table if any of them is a BEFORE ROW trigger for `event`.
-    pub fn before(&self, leaf: usize, event: Events) -> Option<&Arc<Triggers>> {
+    pub fn before_row_triggers(&self, leaf: usize, event: TriggerEventSet) -> Option<&Arc<Triggers>> {
         let triggers = self.referential.triggers.get(&self.leaves.get(leaf).table.oid)?;
         triggers.come_before(event, None).then_some(triggers)
     }
@@ -279,18 +286,19 @@ impl Change {
     pub(crate) async fn before_insert(&self, rows: RowBatch, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
         let mut left = RowBatch::new(rows.width());
         for row in rows.into_rows() {
-            let at = self.leaves.of(&row)?;
-            let Some(triggers) = self.before(at, Events::INSERT) else {
+            let at = self.leaves.route(&row)?;
+            let Some(triggers) = self.before_row_triggers(at, TriggerEventSet::INSERT) else {
                 left.push(row);
                 continue;
             };
             let leaf = self.leaves.get(at);
-            let own = leaf.own(&row).into_owned();
-            if let Some(row) = triggers.before_row(Events::INSERT, None, Some(own), None, cx).await? {
-                if !self.leaves.stays(at, &row)? {
-                    return Err(moves_away(triggers, &leaf.table, &row));
+            let own = leaf.to_leaf_layout(&row).into_owned();
+            if let Some(row) = triggers.before_row(TriggerEventSet::INSERT, None, Some(own), None, cx).await?
+            {
+                if !self.leaves.still_belongs(at, &row)? {
+                    return Err(trigger_moved_row_error(triggers, &leaf.table, &row));
                 }
-                left.push(leaf.shared(row));
+                left.push(leaf.to_target_layout(row));
             }
         }
         Ok(left)
@@ -298,14 +306,15 @@ impl Change {
 
     /// Whether any leaf table has a BEFORE INSERT row trigger. Rows are then inserted one at a time, so that the trigger sees the
     /// earlier ones.
-    pub(crate) fn is_seen_before(&self) -> bool {
-        (0..self.leaves.all().len()).any(|leaf| self.before(leaf, Events::INSERT).is_some())
+    pub(crate) fn has_before_insert_triggers(&self) -> bool {
+        (0..self.leaves.all().len())
+            .any(|leaf| self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some())
     }
 
     /// Whether a function that is evaluated for each new row must see the rows that were inserted before it.
     pub(crate) fn sees_earlier_rows(&self) -> bool {
         let checks = self.leaves.all().iter().flat_map(|leaf| &leaf.rules.checks).chain(&self.view_checks);
-        let policies = self.guards.inserted.iter().map(|policy| &policy.condition);
+        let policies = self.policy_checks.inserted.iter().map(|policy| &policy.condition);
         checks
             .map(|check| &check.condition)
             .chain(policies)
@@ -314,14 +323,14 @@ impl Change {
     }
 
     /// Runs the statement with instrumentation for EXPLAIN ANALYZE.
-    pub(crate) async fn run_watched(
+    pub(crate) async fn run_instrumented(
         &self,
         cx: &mut Cx<'_>,
-        watch: &Watch,
-        before: Unsettled<'_>,
+        watch: &Instrumentation,
+        before: PendingCteEvents<'_>,
     ) -> SqlResult<()> {
         let seen = watch.of(self.place());
-        let mut cx = Cx { spill: seen.spill(), ..cx.part() };
+        let mut cx = Cx { spill: seen.spill(), ..cx.reborrow() };
         let began = seen.begin();
         let changed = self.run(&mut cx, Some(watch), before).await?;
         let given = if self.returning.is_empty() { 0 } else { changed.count };
@@ -332,23 +341,23 @@ impl Change {
     async fn change_rows(
         &self,
         cx: &mut Cx<'_>,
-        watch: Option<&Watch>,
-        changed: &mut Progress,
+        watch: Option<&Instrumentation>,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let rows = match &self.kind {
-            Kind::Insert(source, conflict) => {
-                let source = Node::watched(source, watch);
+            ModifyKind::Insert(source, conflict) => {
+                let source = Node::instrumented(source, watch);
                 return match conflict {
                     None => self.run_insert(source, cx, changed).await,
                     Some(conflict) => Box::pin(self.run_insert_or(source, conflict, cx, changed)).await,
                 };
             }
-            Kind::Update(rows, _) | Kind::Delete(rows) => rows,
-            Kind::Merge(merge) => return Box::pin(self.run_merge(merge, cx, watch, changed)).await,
+            ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows,
+            ModifyKind::Merge(merge) => return Box::pin(self.run_merge(merge, cx, watch, changed)).await,
         };
         let (event, verb) = match self.kind {
-            Kind::Update(..) => (Events::UPDATE, "updated"),
-            _ => (Events::DELETE, "deleted"),
+            ModifyKind::Update(..) => (TriggerEventSet::UPDATE, "updated"),
+            _ => (TriggerEventSet::DELETE, "deleted"),
         };
         let mut finder = rows.find(&self.table, watch);
         let (mut ids, mut bytes) = (Vec::new(), Vec::new());
@@ -356,12 +365,12 @@ impl Change {
             for (id, seen) in ids.iter().zip(found.rows()) {
                 let Some(at) = *id else { continue };
                 let target = Target { at: at.0, leaf: self.leaves.get(at.0), rows, id: at.1, seen, verb };
-                if let Some(triggers) = self.before(at.0, event) {
+                if let Some(triggers) = self.before_row_triggers(at.0, event) {
                     let triggers = triggers.clone();
                     Box::pin(self.change_triggered(&triggers, at, &target, cx, changed)).await?;
                     continue;
                 }
-                if let Kind::Update(_, sets) = &self.kind {
+                if let ModifyKind::Update(_, sets) = &self.kind {
                     let Some((old, new)) = self.lock_to_update(&target, sets, &mut bytes, cx).await? else {
                         continue;
                     };
@@ -370,7 +379,7 @@ impl Change {
                     self.remove(at, old, cx, changed).await?;
                 }
             }
-            changed.keys.relieve(cx.db, cx.ctx).await?;
+            changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
         }
         Ok(())
     }
@@ -383,24 +392,24 @@ impl Change {
         at: (usize, RowId),
         target: &Target<'_>,
         cx: &mut Cx<'_>,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let mut bytes = Vec::new();
-        let Kind::Update(_, sets) = &self.kind else {
+        let ModifyKind::Update(_, sets) = &self.kind else {
             let Some(old) = target.lock(RowLock::Update, &mut bytes, cx).await? else { return Ok(()) };
-            let before = target.as_it_is(cx).await?;
-            let own = target.leaf.whole(at.1, &old[..self.table.columns.len()], cx).await?;
-            if triggers.before_row(Events::DELETE, Some(&own), None, None, cx).await?.is_some() {
-                target.must_be(&before, cx).await?;
+            let before = target.current_bytes(cx).await?;
+            let own = target.leaf.merge_with_stored(at.1, &old[..self.table.columns.len()], cx).await?;
+            if triggers.before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_some() {
+                target.check_unchanged(&before, cx).await?;
                 drop(own);
                 self.remove(at, old, cx, changed).await?;
             }
             return Ok(());
         };
         let Some(old) = target.lock(RowLock::NoKeyUpdate, &mut bytes, cx).await? else { return Ok(()) };
-        let before = target.as_it_is(cx).await?;
+        let before = target.current_bytes(cx).await?;
         let Some(new) = self.triggered_row(triggers, at, sets, &old, cx).await? else { return Ok(()) };
-        target.must_be(&before, cx).await?;
+        target.check_unchanged(&before, cx).await?;
         let stronger = self.lock_for(sets, target.leaf, &old, &new);
         if stronger != RowLock::NoKeyUpdate && target.lock(stronger, &mut bytes, cx).await?.is_none() {
             return Ok(());
@@ -413,21 +422,30 @@ impl Change {
         &self,
         triggers: &Triggers,
         from: (usize, RowId),
-        sets: &Sets,
+        sets: &SetClause,
         old: &[Datum],
         cx: &mut Cx<'_>,
-    ) -> SqlResult<Option<New>> {
+    ) -> SqlResult<Option<RoutedRow>> {
         let new = self.set_row(sets, old, cx).await?;
         let leaf = self.leaves.get(from.0);
-        let own = leaf.whole(from.1, &old[..self.table.columns.len()], cx).await?;
-        let set = leaf.set_by(&self.set_columns());
-        let new = leaf.whole(from.1, &new, cx).await?.into_owned();
-        let row = triggers.before_row(Events::UPDATE, Some(&own), Some(new), Some(&set), cx).await?;
+        let own = leaf.merge_with_stored(from.1, &old[..self.table.columns.len()], cx).await?;
+        let set = leaf.affected_columns(&self.set_columns());
+        let new = leaf.merge_with_stored(from.1, &new, cx).await?.into_owned();
+        let row = triggers.before_row(TriggerEventSet::UPDATE, Some(&own), Some(new), Some(&set), cx).await?;
         let finished = match row {
             Some(row) if self.leaves.is_inherited() => {
-                self.leaves.finish_own(from.0, row, &self.guards.updated, cx).await
+                self.leaves.validate_in_leaf(from.0, row, &self.policy_checks.updated, cx).await
             }
-            Some(row) => self.leaves.finish(leaf.shared(row), Some(from), &self.guards.updated, cx).await,
+            Some(row) => {
+                self.leaves
+                    .route_and_validate(
+                        leaf.to_target_layout(row),
+                        Some(from),
+                        &self.policy_checks.updated,
+                        cx,
+                    )
+                    .await
+            }
             None => return Ok(None),
         };
         finished.map(Some)
@@ -438,39 +456,39 @@ impl Change {
         &self,
         (from, id): (usize, RowId),
         old: &[Datum],
-        (to, mut new): New,
+        (to, mut new): RoutedRow,
         cx: &mut Cx<'_>,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let (old, beside) = old.split_at(self.table.columns.len());
         let leaf = self.leaves.get(from);
-        let old = leaf.whole(id, old, cx).await?;
+        let old = leaf.merge_with_stored(id, old, cx).await?;
         let mut place = None;
         if from == to {
             relation::update(cx.txn, &leaf.table, id, &old, &new).await?;
             // Only triggers need the list of assigned columns.
             if !self.referential.triggers.is_empty() {
-                changed.keys.set = Some(leaf.set_by(&self.set_columns()));
+                changed.keys.assigned_columns = Some(leaf.affected_columns(&self.set_columns()));
             }
             self.note(from, changed, Some(&old), Some(&new))?;
         } else {
             let there = self.leaves.get(to);
             let (gone, come) = ((&*leaf.table, id, &old[..]), (&*there.table, &there.rules, new));
-            let stays = |row: &[Datum]| self.leaves.stays(to, row);
+            let stays = |row: &[Datum]| self.leaves.still_belongs(to, row);
             let moved =
                 Box::pin(move_row(&self.referential, gone, come, &stays, cx, &mut changed.keys)).await?;
             let Some((id, moved)) = moved else { return Ok(()) };
             new = moved;
             place = Some([Datum::Int8(id.0.cast_signed()), Datum::Int8(there.table.oid.into())]);
             let triggers = self.referential.triggers.get(&self.table.oid);
-            changed.keys.note_shared(triggers, &self.leaves, Some((from, &old)), Some((to, &new)));
+            changed.keys.record_transition_row(triggers, &self.leaves, Some((from, &old)), Some((to, &new)));
         }
         changed.count += 1;
         if self.returning.is_empty() && self.view_checks.is_empty() {
             return Ok(());
         }
         Box::pin(async {
-            let mut row = self.leaves.get(to).shared(new);
+            let mut row = self.leaves.get(to).to_target_layout(new);
             check_views(&self.table, &self.view_checks, &row, cx).await?;
             row.extend_from_slice(beside);
             if let Some(place) = place {
@@ -489,10 +507,10 @@ impl Change {
         (from, id): (usize, RowId),
         old: Vec<Datum>,
         cx: &mut Cx<'_>,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let leaf = self.leaves.get(from);
-        let own = leaf.whole(id, &old[..self.table.columns.len()], cx).await?;
+        let own = leaf.merge_with_stored(id, &old[..self.table.columns.len()], cx).await?;
         leaf.table.store.delete(cx.txn, id).await?;
         changed.count += 1;
         self.note(from, changed, Some(&own), None)?;
@@ -503,27 +521,36 @@ impl Change {
     fn note(
         &self,
         leaf: usize,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
     ) -> SqlResult<()> {
         let triggers = self.referential.triggers.get(&self.table.oid);
-        changed.keys.note_shared(
+        changed.keys.record_transition_row(
             triggers,
             &self.leaves,
             old.map(|row| (leaf, row)),
             new.map(|row| (leaf, row)),
         );
-        changed.keys.note(&self.referential, self.leaves.get(leaf).table.oid, old, new)
+        changed.keys.record_row_change(&self.referential, self.leaves.get(leaf).table.oid, old, new)
     }
 
-    async fn run_insert(&self, node: Node, cx: &mut Cx<'_>, changed: &mut Progress) -> SqlResult<()> {
+    async fn run_insert(&self, node: Node, cx: &mut Cx<'_>, changed: &mut ModifyProgress) -> SqlResult<()> {
         let result = self.insert_from(node, cx, changed).await;
-        if loading::is_under_way(cx.txn) { Box::pin(loading::finish(cx.txn, result)).await } else { result }
+        if loading::has_pending_keys(cx.txn) {
+            Box::pin(loading::finish(cx.txn, result)).await
+        } else {
+            result
+        }
     }
 
-    async fn insert_from(&self, mut node: Node, cx: &mut Cx<'_>, changed: &mut Progress) -> SqlResult<()> {
-        let one_by_one = self.is_seen_before();
+    async fn insert_from(
+        &self,
+        mut node: Node,
+        cx: &mut Cx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let one_by_one = self.has_before_insert_triggers();
         while let Some(batch) = node.next_boxed(cx).await? {
             if !one_by_one && (batch.len() == 1 || !self.sees_earlier_rows()) {
                 self.insert_rows(batch, cx, changed).await?;
@@ -531,7 +558,7 @@ impl Change {
             }
             let width = batch.width();
             for row in batch.into_rows() {
-                turn::give_way_often().await;
+                turn::yield_if_due_amortized().await;
                 let mut one = RowBatch::new(width);
                 one.push(row);
                 let one = self.before_insert(one, cx).await?;
@@ -541,49 +568,55 @@ impl Change {
         Ok(())
     }
 
-    async fn insert_rows(&self, rows: RowBatch, cx: &mut Cx<'_>, changed: &mut Progress) -> SqlResult<()> {
+    async fn insert_rows(
+        &self,
+        rows: RowBatch,
+        cx: &mut Cx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
         if rows.is_empty() {
             return Ok(());
         }
-        for (leaf, rows) in self.leaves.finish_all(rows, &self.guards.inserted, cx).await? {
+        for (leaf, rows) in self.leaves.route_and_validate_all(rows, &self.policy_checks.inserted, cx).await?
+        {
             let table = &self.leaves.get(leaf).table;
-            if rows.len() == 1 && !loading::is_under_way(cx.txn) {
+            if rows.len() == 1 && !loading::has_pending_keys(cx.txn) {
                 relation::insert(cx.txn, table, rows.row(0)).await?;
             } else {
                 let most = cx.ctx.maintenance_memory();
                 Box::pin(loading::insert(cx.txn, table, &rows, None, most)).await?;
             }
-            self.inserted(leaf, rows, cx, changed).await?;
+            self.after_insert(leaf, rows, cx, changed).await?;
         }
         Ok(())
     }
 
     /// Does the work that follows an insertion: counts the rows, queues foreign key checks and triggers, checks view options and
     /// evaluates RETURNING.
-    pub(crate) async fn inserted(
+    pub(crate) async fn after_insert(
         &self,
         leaf: usize,
         rows: RowBatch,
         cx: &mut Cx<'_>,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         changed.count += rows.len() as u64;
         for row in rows.rows() {
             self.note(leaf, changed, None, Some(row))?;
         }
-        changed.keys.relieve(cx.db, cx.ctx).await?;
+        changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
         for row in rows.rows().filter(|_| !self.view_checks.is_empty()) {
-            let row = self.leaves.get(leaf).shared(row.to_vec());
+            let row = self.leaves.get(leaf).to_target_layout(row.to_vec());
             check_views(&self.table, &self.view_checks, &row, cx).await?;
         }
         if self.returning.is_empty() {
             return Ok(());
         }
-        if !self.leaves.is_divided() {
+        if !self.leaves.has_child_tables() {
             return returned(&self.returning, &rows, cx, changed).await;
         }
         let mut shared = RowBatch::new(self.table.columns.len());
-        rows.into_rows().for_each(|row| shared.push(self.leaves.get(leaf).shared(row)));
+        rows.into_rows().for_each(|row| shared.push(self.leaves.get(leaf).to_target_layout(row)));
         returned(&self.returning, &shared, cx, changed).await
     }
 
@@ -592,11 +625,11 @@ impl Change {
     async fn lock_to_update(
         &self,
         target: &Target<'_>,
-        sets: &Sets,
+        sets: &SetClause,
         bytes: &mut Vec<u8>,
         cx: &mut Cx<'_>,
-    ) -> SqlResult<Option<(Vec<Datum>, New)>> {
-        if sets.keys.is_empty() && !self.leaves.is_divided() {
+    ) -> SqlResult<Option<(Vec<Datum>, RoutedRow)>> {
+        if sets.keys.is_empty() && !self.leaves.has_child_tables() {
             let Some(old) = target.lock(RowLock::NoKeyUpdate, bytes, cx).await? else { return Ok(None) };
             let new = self.new_row((target.at, target.id), sets, &old, cx).await?;
             return Ok(Some((old, new)));
@@ -604,19 +637,29 @@ impl Change {
         let new = self.new_row((target.at, target.id), sets, target.seen, cx).await?;
         let lock = self.lock_for(sets, target.leaf, target.seen, &new);
         match target.lock_version(lock, bytes, cx).await? {
-            Version::Seen => Ok(Some((target.seen.to_vec(), new))),
-            Version::Newest(old) => Box::pin(self.update_newest(target, sets, (old, lock), bytes, cx)).await,
-            Version::Changed => target.may_skip_changed(cx).map(|()| None),
-            Version::Gone => Ok(None),
+            TargetVersion::Seen => Ok(Some((target.seen.to_vec(), new))),
+            TargetVersion::Newest(old) => {
+                Box::pin(self.update_newest(target, sets, (old, lock), bytes, cx)).await
+            }
+            TargetVersion::SelfModified => target.may_skip_changed(cx).map(|()| None),
+            TargetVersion::Gone => Ok(None),
         }
     }
 
     /// Returns the row lock mode for an update. A row that moves to another partition is locked as for a deletion.
-    pub(crate) fn lock_for(&self, sets: &Sets, from: &Leaf, old: &[Datum], (to, new): &New) -> RowLock {
+    pub(crate) fn lock_for(
+        &self,
+        sets: &SetClause,
+        from: &LeafTable,
+        old: &[Datum],
+        (to, new): &RoutedRow,
+    ) -> RowLock {
         let to = self.leaves.get(*to);
         match () {
             () if !std::ptr::eq(from, to) => RowLock::Update,
-            () if self.leaves.is_divided() => lock_for(&from.keys, old, &to.shared(new.clone())),
+            () if self.leaves.has_child_tables() => {
+                lock_for(&from.keys, old, &to.to_target_layout(new.clone()))
+            }
             () => lock_for(&sets.keys, old, new),
         }
     }
@@ -627,11 +670,11 @@ impl Change {
     async fn update_newest(
         &self,
         target: &Target<'_>,
-        sets: &Sets,
+        sets: &SetClause,
         (old, lock): (Vec<Datum>, RowLock),
         bytes: &mut Vec<u8>,
         cx: &mut Cx<'_>,
-    ) -> SqlResult<Option<(Vec<Datum>, New)>> {
+    ) -> SqlResult<Option<(Vec<Datum>, RoutedRow)>> {
         let new = self.new_row((target.at, target.id), sets, &old, cx).await?;
         let stronger = self.lock_for(sets, target.leaf, &old, &new);
         if stronger != lock && target.lock(stronger, bytes, cx).await?.is_none() {
@@ -644,16 +687,16 @@ impl Change {
     pub(crate) async fn new_row(
         &self,
         from: (usize, RowId),
-        sets: &Sets,
+        sets: &SetClause,
         old: &[Datum],
         cx: &mut Cx<'_>,
-    ) -> SqlResult<New> {
+    ) -> SqlResult<RoutedRow> {
         let new = self.set_row(sets, old, cx).await?;
-        self.leaves.finish(new, Some(from), &self.guards.updated, cx).await
+        self.leaves.route_and_validate(new, Some(from), &self.policy_checks.updated, cx).await
     }
 
     /// Returns the row that results from applying SET to `old`.
-    async fn set_row(&self, sets: &Sets, old: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
+    async fn set_row(&self, sets: &SetClause, old: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
         let mut new = old[..self.table.columns.len()].to_vec();
         cx.compute(&mut |eval| {
             for (column, value) in &sets.values {
@@ -671,7 +714,7 @@ async fn returned_one(
     returning: &[Expr],
     row: Vec<Datum>,
     cx: &mut Cx<'_>,
-    changed: &mut Progress,
+    changed: &mut ModifyProgress,
 ) -> SqlResult<()> {
     if returning.is_empty() {
         return Ok(());
@@ -685,7 +728,7 @@ async fn returned(
     returning: &[Expr],
     rows: &RowBatch,
     cx: &mut Cx<'_>,
-    changed: &mut Progress,
+    changed: &mut ModifyProgress,
 ) -> SqlResult<()> {
     let mut done = 0;
     while done < rows.len() {
@@ -706,7 +749,7 @@ fn replaced(returning: &[Expr]) -> Vec<Expr> {
         {
             call.function = locker.function;
         }
-        expr.each_part_mut(&mut replace);
+        expr.for_each_child_mut(&mut replace);
     }
     if !returning.iter().any(|expr| expr.any(&mut |part| is_asked(part))) {
         return Vec::new();
@@ -717,18 +760,18 @@ fn replaced(returning: &[Expr]) -> Vec<Expr> {
 }
 
 /// Whether triggers need all columns of the modified rows.
-fn sees_all(table: &TableInfo, referential: &Referential) -> bool {
-    let of_rows = referential.triggers.values().any(|triggers| triggers.looks_at_rows());
+fn sees_all(table: &TableInfo, referential: &ForeignKeyGraph) -> bool {
+    let of_rows = referential.triggers.values().any(|triggers| triggers.has_row_triggers());
     of_rows && (table.partitioning.is_some() || referential.triggers.contains_key(&table.oid))
 }
 
 /// Returns the columns that indexes and foreign keys read when a row is modified.
-fn of_constraints(table: &TableInfo, referential: &Referential) -> Vec<usize> {
+fn constraint_columns(table: &TableInfo, referential: &ForeignKeyGraph) -> Vec<usize> {
     let mut columns: Vec<usize> =
         table.indexes.iter().flat_map(|index| index.store.reads.iter().copied()).collect();
     if let Some(linked) = referential.tables.get(&table.oid) {
-        columns.extend(linked.referred.iter().flat_map(|link| &link.key.parent_columns));
-        columns.extend(linked.refers.iter().flat_map(|link| &link.key.columns));
+        columns.extend(linked.incoming.iter().flat_map(|link| &link.key.parent_columns));
+        columns.extend(linked.outgoing.iter().flat_map(|link| &link.key.columns));
     }
     columns
 }

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Events, Firing, RowBatch};
-use sextant_query::bind::{BoundInstead, Triggers};
+use sextant_catalog::{RowBatch, TriggerEventSet, TriggerFiringTime};
+use sextant_query::bind::{BoundInsteadOf, Triggers};
 use sextant_query::expr::Expr;
 use sextant_query::plan;
 use sextant_query::plan::Plan;
@@ -11,8 +11,8 @@ use sextant_query::session::debug_switches::Rewrites;
 use sextant_tables::turn;
 use sextant_values::SqlResult;
 
-use super::dml::Changed;
-use super::returned::Returned;
+use super::dml::ModifyResult;
+use super::returned::ReturnedRowsBuilder;
 use super::triggers::FireTriggers;
 use crate::Cx;
 use crate::node::{Node, project};
@@ -21,30 +21,30 @@ use crate::node::{Node, project};
 #[derive(Debug)]
 pub struct InsteadOf {
     triggers: Arc<Triggers>,
-    event: Events,
+    event: TriggerEventSet,
     rows: Plan,
     returning: Vec<Expr>,
 }
 
 impl InsteadOf {
-    pub fn new(bound: BoundInstead, rewrites: Rewrites) -> InsteadOf {
-        let BoundInstead { triggers, event, rel, returning } = bound;
+    pub fn new(bound: BoundInsteadOf, rewrites: Rewrites) -> InsteadOf {
+        let BoundInsteadOf { triggers, event, rel, returning } = bound;
         InsteadOf { triggers, event, rows: plan::plan(rel, rewrites), returning: returning.exprs }
     }
 
     /// Runs the statement, firing the INSTEAD OF triggers for each row.
-    pub async fn run(&self, cx: &mut Cx<'_>) -> SqlResult<Changed> {
+    pub async fn run(&self, cx: &mut Cx<'_>) -> SqlResult<ModifyResult> {
         let (triggers, event) = (&self.triggers, self.event);
-        let (mut count, mut returned) = (0, Returned::new(self.returning.len()));
-        triggers.statement(Firing::Before, event, None, None, cx).await?;
+        let (mut count, mut returned) = (0, ReturnedRowsBuilder::new(self.returning.len()));
+        triggers.statement(TriggerFiringTime::Before, event, None, None, cx).await?;
         let mut node = Node::new(&self.rows);
         while let Some(batch) = node.next_boxed(cx).await? {
             for row in batch.rows() {
-                turn::give_way().await;
+                turn::yield_if_due().await;
                 let width = triggers.width;
                 let (old, new, beside) = match event {
-                    Events::INSERT => (None, Some(row), &[][..]),
-                    Events::DELETE => (Some(&row[..width]), None, &row[width..]),
+                    TriggerEventSet::INSERT => (None, Some(row), &[][..]),
+                    TriggerEventSet::DELETE => (Some(&row[..width]), None, &row[width..]),
                     _ => (Some(&row[..width]), Some(&row[width..2 * width]), &row[2 * width..]),
                 };
                 let Some(mut made) = triggers.instead_of_row(event, old, new, cx).await? else { continue };
@@ -58,7 +58,7 @@ impl InsteadOf {
                 }
             }
         }
-        triggers.statement(Firing::After, event, None, None, cx).await?;
-        Ok(Changed { count, returned: returned.finish().await? })
+        triggers.statement(TriggerFiringTime::After, event, None, None, cx).await?;
+        Ok(ModifyResult { count, returned: returned.finish().await? })
     }
 }

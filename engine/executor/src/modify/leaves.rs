@@ -4,23 +4,23 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{Partitions, RowBatch, TableInfo, same_columns, stored};
+use sextant_catalog::{Partitions, RowBatch, TableInfo, is_identity_mapping, stored};
 use sextant_query::bind;
-use sextant_query::bind::{Membership, PolicyCheck, Rules};
+use sextant_query::bind::{PartitionConstraint, PolicyCheck, RowConstraints};
 use sextant_query::expr::Expr;
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::constraints::{ApplyRules, check_bound};
-use super::policies::{Asked, ask_policies};
+use super::constraints::{EnforceConstraints, check_bound};
+use super::policies::{PolicyRowKind, check_policies};
 use crate::Cx;
 
 /// A table that stores rows of a statement's target: the target itself, a leaf partition or a child table.
 #[derive(Debug)]
-pub struct Leaf {
+pub struct LeafTable {
     pub table: Arc<TableInfo>,
     /// The generated columns and constraints that apply to each new row.
-    pub rules: Rules,
+    pub rules: RowConstraints,
     /// The position in this table of each target column, or `None` if the two layouts are identical.
     columns: Option<Arc<[Option<usize>]>>,
     /// Whether this table has columns that the target table lacks.
@@ -34,13 +34,13 @@ pub struct Leaf {
 pub struct Leaves {
     partitions: Option<Arc<Partitions>>,
     /// The partition bounds of the target, if it is itself a partition.
-    above: Option<Membership>,
-    all: Vec<Leaf>,
+    above: Option<PartitionConstraint>,
+    all: Vec<LeafTable>,
 }
 
-impl Leaf {
+impl LeafTable {
     /// Converts a row from the target table's column layout to this table's.
-    pub fn own<'r>(&self, row: &'r [Datum]) -> Cow<'r, [Datum]> {
+    pub fn to_leaf_layout<'r>(&self, row: &'r [Datum]) -> Cow<'r, [Datum]> {
         let Some(columns) = &self.columns else { return Cow::Borrowed(row) };
         let mut own = vec![Datum::Null; self.table.columns.len()];
         for (value, at) in row.iter().zip(columns.iter()) {
@@ -53,17 +53,19 @@ impl Leaf {
 
     /// Converts new values for the existing row `id` to this table's layout. Columns that the target table lacks keep their stored
     /// values.
-    pub async fn whole<'r>(
+    pub async fn merge_with_stored<'r>(
         &self,
         id: RowId,
         row: &'r [Datum],
         cx: &mut Cx<'_>,
     ) -> SqlResult<Cow<'r, [Datum]>> {
-        let Some(columns) = self.columns.as_ref().filter(|_| self.has_more) else { return Ok(self.own(row)) };
+        let Some(columns) = self.columns.as_ref().filter(|_| self.has_more) else {
+            return Ok(self.to_leaf_layout(row));
+        };
         Box::pin(async {
             let (newest, mut bytes) = (cx.txn.newest(), Vec::new());
             if !self.table.store.get(&newest, id, &mut bytes).await? {
-                return Ok(self.own(row));
+                return Ok(self.to_leaf_layout(row));
             }
             let mut own = stored::decode(&self.table, id, &bytes, |_| true).await?;
             for (value, at) in row.iter().zip(columns.iter()) {
@@ -77,7 +79,7 @@ impl Leaf {
     }
 
     /// Maps assigned columns of the target to this table's columns, and adds the generated columns that depend on them.
-    pub(crate) fn set_by(&self, set: &[usize]) -> Arc<[usize]> {
+    pub(crate) fn affected_columns(&self, set: &[usize]) -> Arc<[usize]> {
         let own = |n: usize| self.columns.as_ref().map_or(Some(n), |columns| columns[n]);
         let set: Vec<usize> = set.iter().copied().filter_map(own).collect();
         let follows =
@@ -87,37 +89,38 @@ impl Leaf {
     }
 
     /// Converts a row from this table's column layout to the target table's.
-    pub fn shared(&self, own: Vec<Datum>) -> Vec<Datum> {
+    pub fn to_target_layout(&self, own: Vec<Datum>) -> Vec<Datum> {
         let Some(columns) = &self.columns else { return own };
         columns.iter().map(|at| at.map_or(Datum::Null, |at| own[at].clone())).collect()
     }
 }
 
 impl Leaves {
-    pub fn new(bound: bind::Leaves) -> Leaves {
+    pub fn new(bound: bind::LeafTables) -> Leaves {
         let is_in_key =
             |table: &TableInfo, n| table.indexes.iter().any(|index| index.is_key() && index.has_column(n));
-        let leaf = |(table, rules, columns): (Arc<TableInfo>, Rules, Arc<[Option<usize>]>)| Leaf {
-            has_more: (0..table.columns.len()).any(|n| !columns.contains(&Some(n))),
-            keys: (0..columns.len())
-                .filter(|n| columns[*n].is_some_and(|own| is_in_key(&table, own)))
-                .collect(),
-            columns: (!same_columns(&columns, table.columns.len())).then_some(columns),
-            table,
-            rules,
-        };
+        let leaf =
+            |(table, rules, columns): (Arc<TableInfo>, RowConstraints, Arc<[Option<usize>]>)| LeafTable {
+                has_more: (0..table.columns.len()).any(|n| !columns.contains(&Some(n))),
+                keys: (0..columns.len())
+                    .filter(|n| columns[*n].is_some_and(|own| is_in_key(&table, own)))
+                    .collect(),
+                columns: (!is_identity_mapping(&columns, table.columns.len())).then_some(columns),
+                table,
+                rules,
+            };
         Leaves {
             partitions: bound.partitions,
-            above: bound.above,
+            above: bound.partition_constraint,
             all: bound.tables.into_iter().map(leaf).collect(),
         }
     }
 
-    pub fn all(&self) -> &[Leaf] {
+    pub fn all(&self) -> &[LeafTable] {
         &self.all
     }
 
-    pub fn get(&self, n: usize) -> &Leaf {
+    pub fn get(&self, n: usize) -> &LeafTable {
         &self.all[n]
     }
 
@@ -127,12 +130,12 @@ impl Leaves {
     }
 
     /// Whether the target has partitions or child tables, so that each row carries the OID of its table.
-    pub fn is_divided(&self) -> bool {
+    pub fn has_child_tables(&self) -> bool {
         self.partitions.is_some()
     }
 
     /// Returns the index of the leaf table with this OID.
-    pub fn place(&self, oid: i64) -> SqlResult<usize> {
+    pub fn index_of(&self, oid: i64) -> SqlResult<usize> {
         let found = self.all.iter().position(|leaf| i64::from(leaf.table.oid) == oid);
         found.ok_or_else(|| {
             SqlError::internal("row belongs to a partition that is not among the statement's target tables")
@@ -140,14 +143,14 @@ impl Leaves {
     }
 
     /// Routes a row of the target to a leaf table and returns its index. Fails with 23514 if no partition accepts the row.
-    pub fn of(&self, row: &[Datum]) -> SqlResult<usize> {
+    pub fn route(&self, row: &[Datum]) -> SqlResult<usize> {
         match &self.partitions {
             None => Ok(0),
             // With inheritance, new rows go to the parent table, which is the first leaf.
             Some(partitions) if partitions.inherited => Ok(0),
             Some(partitions) => {
                 self.above.iter().try_for_each(|above| check_bound(above, &partitions.table, row))?;
-                self.place(i64::from(partitions.leaf(row)?.oid))
+                self.index_of(i64::from(partitions.leaf(row)?.oid))
             }
         }
     }
@@ -158,11 +161,11 @@ impl Leaves {
     }
 
     /// Whether a row that a trigger has modified still belongs to the partition at index `at`.
-    pub fn stays(&self, at: usize, own: &[Datum]) -> SqlResult<bool> {
-        if !self.is_divided() {
-            return self.all[at].rules.has_place(own);
+    pub fn still_belongs(&self, at: usize, own: &[Datum]) -> SqlResult<bool> {
+        if !self.has_child_tables() {
+            return self.all[at].rules.satisfies_partition_bounds(own);
         }
-        match self.of(&self.all[at].shared(own.to_vec())) {
+        match self.route(&self.all[at].to_target_layout(own.to_vec())) {
             Err(error) if error.sqlstate == sqlstate::CHECK_VIOLATION => Ok(false),
             place => Ok(place? == at),
         }
@@ -171,7 +174,7 @@ impl Leaves {
     /// Routes a new row, computes its generated columns, and checks row-level security policies and then constraints. Returns the
     /// leaf index and the row in that leaf's layout. `from` locates the old version of an updated row; with inheritance, the row
     /// stays in that table.
-    pub async fn finish(
+    pub async fn route_and_validate(
         &self,
         row: Vec<Datum>,
         from: Option<(usize, RowId)>,
@@ -180,22 +183,22 @@ impl Leaves {
     ) -> SqlResult<(usize, Vec<Datum>)> {
         let (at, own) = match from {
             Some((from, id)) if self.is_inherited() => {
-                (from, self.all[from].whole(id, &row, cx).await?.into_owned())
+                (from, self.all[from].merge_with_stored(id, &row, cx).await?.into_owned())
             }
             _ => {
-                let at = self.of(&row)?;
+                let at = self.route(&row)?;
                 let own = match &self.all[at].columns {
                     None => row,
-                    Some(_) => self.all[at].own(&row).into_owned(),
+                    Some(_) => self.all[at].to_leaf_layout(&row).into_owned(),
                 };
                 (at, own)
             }
         };
-        self.finish_own(at, own, policies, cx).await
+        self.validate_in_leaf(at, own, policies, cx).await
     }
 
     /// Computes generated columns and checks policies and constraints for a row that is already in the layout of leaf `at`.
-    pub(crate) async fn finish_own(
+    pub(crate) async fn validate_in_leaf(
         &self,
         at: usize,
         mut own: Vec<Datum>,
@@ -205,32 +208,32 @@ impl Leaves {
         let leaf = &self.all[at];
         leaf.rules.complete(&mut own, cx).await?;
         if !policies.is_empty() {
-            let shared = leaf.shared(own.clone());
-            ask_policies(self.table(), policies, (&shared, Asked::New), cx).await?;
+            let shared = leaf.to_target_layout(own.clone());
+            check_policies(self.table(), policies, (&shared, PolicyRowKind::New), cx).await?;
         }
         leaf.rules.ask(&leaf.table, &own, cx).await?;
         Ok((at, own))
     }
 
     /// Routes and validates a batch of new rows. Consecutive rows for the same leaf table are returned as one batch.
-    pub(crate) async fn finish_all(
+    pub(crate) async fn route_and_validate_all(
         &self,
         rows: RowBatch,
         policies: &[PolicyCheck],
         cx: &mut Cx<'_>,
     ) -> SqlResult<Vec<(usize, RowBatch)>> {
-        if !self.is_divided() {
+        if !self.has_child_tables() {
             let leaf = &self.all[0];
             let rows = leaf.rules.complete_all(rows, cx).await?;
             for row in rows.rows() {
-                ask_policies(&leaf.table, policies, (row, Asked::New), cx).await?;
+                check_policies(&leaf.table, policies, (row, PolicyRowKind::New), cx).await?;
                 leaf.rules.ask(&leaf.table, row, cx).await?;
             }
             return Ok(vec![(0, rows)]);
         }
         let mut parts: Vec<(usize, RowBatch)> = Vec::new();
         for row in rows.into_rows() {
-            let (at, own) = self.finish(row, None, policies, cx).await?;
+            let (at, own) = self.route_and_validate(row, None, policies, cx).await?;
             if parts.last().is_none_or(|(last, _)| *last != at) {
                 parts.push((at, RowBatch::new(own.len())));
             }

@@ -24,7 +24,7 @@ const ROW: usize = 8;
 
 /// The index keys of a statement's inserted rows that are not yet in their indexes.
 #[derive(Default)]
-pub(crate) struct Loading {
+pub(crate) struct PendingIndexKeys {
     tables: Vec<Part>,
     /// The number of rows that the statement has inserted so far.
     rows: u64,
@@ -65,7 +65,7 @@ impl Numbers {
     }
 }
 
-impl Attached for Loading {
+impl Attached for PendingIndexKeys {
     fn committed(&mut self, _: Lsn) {}
 
     fn mark(&self) -> usize {
@@ -77,10 +77,10 @@ impl Attached for Loading {
     }
 }
 
-impl Loading {
-    fn of(txn: &mut Transaction) -> &mut Loading {
-        if txn.attached::<Loading>().is_none() {
-            txn.attach(Box::<Loading>::default());
+impl PendingIndexKeys {
+    fn of(txn: &mut Transaction) -> &mut PendingIndexKeys {
+        if txn.attached::<PendingIndexKeys>().is_none() {
+            txn.attach(Box::<PendingIndexKeys>::default());
         }
         txn.attached_mut().expect("it was just attached")
     }
@@ -110,7 +110,7 @@ impl Part {
     ) -> Result<(), (u64, SqlError)> {
         for (n, row) in rows.rows().enumerate() {
             // An index expression may be slow to evaluate.
-            turn::give_way_often().await;
+            turn::yield_if_due_amortized().await;
             let id = RowId(first + n as u64);
             self.numbers.note(id, number(n));
             let indexes = self.table.indexes.iter().zip(&mut self.keys);
@@ -146,7 +146,7 @@ pub async fn insert(
     most: usize,
 ) -> SqlResult<()> {
     let first = relation::insert_unindexed(txn, table, rows).await?;
-    let loading = Loading::of(txn);
+    let loading = PendingIndexKeys::of(txn);
     let before = loading.rows;
     loading.rows += rows.len() as u64;
     let number = |n: usize| numbers.and_then(|numbers| numbers.get(n).copied()).unwrap_or(before + n as u64);
@@ -155,26 +155,26 @@ pub async fn insert(
         return Err(error);
     }
     let is_much = loading.held() >= most.min(NewKeys::BYTES_MAX);
-    relation::enter_parts(txn, table, first, rows).await?;
+    relation::insert_gin_entries(txn, table, first, rows).await?;
     if is_much { Box::pin(enter_all(txn)).await } else { Ok(()) }
 }
 
 /// Whether the transaction has buffered index keys.
-pub(crate) fn is_under_way(txn: &Transaction) -> bool {
-    txn.attached::<Loading>().is_some_and(|loading| !loading.tables.is_empty())
+pub(crate) fn has_pending_keys(txn: &Transaction) -> bool {
+    txn.attached::<PendingIndexKeys>().is_some_and(|loading| !loading.tables.is_empty())
 }
 
 /// Inserts all buffered keys into their indexes. Must be called before anything can look them up.
-pub async fn settle(txn: &mut Transaction) -> SqlResult<()> {
-    if is_under_way(txn) { Box::pin(enter_all(txn)).await } else { Ok(()) }
+pub async fn flush_pending_keys(txn: &mut Transaction) -> SqlResult<()> {
+    if has_pending_keys(txn) { Box::pin(enter_all(txn)).await } else { Ok(()) }
 }
 
 /// Flushes the buffered keys at the end of an inserting statement, whose outcome so far is `result`.
 pub async fn finish(txn: &mut Transaction, result: SqlResult<()>) -> SqlResult<()> {
     match result {
-        Ok(()) => settle(txn).await,
+        Ok(()) => flush_pending_keys(txn).await,
         // A unique violation in an earlier row takes precedence over this error.
-        Err(error) if is_about_data(&error) => settle(txn).await.and(Err(error)),
+        Err(error) if is_about_data(&error) => flush_pending_keys(txn).await.and(Err(error)),
         Err(error) => Err(error),
     }
 }
@@ -185,12 +185,12 @@ fn is_about_data(error: &SqlError) -> bool {
 }
 
 /// Takes the ordinal of the row whose buffered key caused the last error, if any.
-pub fn failed(txn: &mut Transaction) -> Option<u64> {
-    txn.attached_mut::<Loading>()?.failed.take()
+pub fn take_failed_row(txn: &mut Transaction) -> Option<u64> {
+    txn.attached_mut::<PendingIndexKeys>()?.failed.take()
 }
 
 /// An index entry that the batched insertion rejected, and that must be inserted individually.
-struct Left {
+struct RejectedEntry {
     number: u64,
     /// The position of the index among the table's indexes.
     index: usize,
@@ -199,7 +199,7 @@ struct Left {
 }
 
 async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
-    let tables = std::mem::take(&mut Loading::of(txn).tables);
+    let tables = std::mem::take(&mut PendingIndexKeys::of(txn).tables);
     let mut left = Vec::new();
     for Part { table, keys, numbers } in tables {
         for (at, (index, keys)) in table.indexes.iter().zip(keys).enumerate() {
@@ -208,14 +208,15 @@ async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
             }
             let refused = index.store.insert_all(txn, &table.store, keys).await;
             let refused = refused.map_err(|error| relation::key_too_big(error, &table, index))?;
-            let one = |(row, key)| (table.clone(), Left { number: numbers.of(row), index: at, row, key });
+            let one =
+                |(row, key)| (table.clone(), RejectedEntry { number: numbers.of(row), index: at, row, key });
             left.extend(refused.into_iter().map(one));
         }
     }
-    left.sort_by_key(|(_, one): &(Arc<TableInfo>, Left)| (one.number, one.row, one.index));
+    left.sort_by_key(|(_, one): &(Arc<TableInfo>, RejectedEntry)| (one.number, one.row, one.index));
     for (table, one) in left {
         if let Err(error) = enter_one(txn, &table, &one).await {
-            Loading::of(txn).failed = Some(one.number);
+            PendingIndexKeys::of(txn).failed = Some(one.number);
             return Err(error);
         }
     }
@@ -224,11 +225,11 @@ async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
 
 /// Inserts a key that conflicts, or may conflict, with another row. Waits for that row's transaction, or fails with a unique
 /// violation.
-async fn enter_one(txn: &mut Transaction, table: &TableInfo, one: &Left) -> SqlResult<()> {
+async fn enter_one(txn: &mut Transaction, table: &TableInfo, one: &RejectedEntry) -> SqlResult<()> {
     let index = &table.indexes[one.index];
     let Some(bytes) = table.store.newest_bytes(one.row).await? else {
         return Err(SqlError::internal("could not find a row that this statement just inserted"));
     };
     let row = stored::decode(table, one.row, &bytes, |n| index.store.reads.contains(&n)).await?;
-    relation::enter(txn, table, index, &one.key, false, one.row, &row).await
+    relation::insert_index_entry(txn, table, index, &one.key, false, one.row, &row).await
 }

@@ -5,18 +5,18 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Events, RowBatch, TableInfo, relation};
-use sextant_query::bind::{Found, MergeAction, Triggers, When};
+use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
+use sextant_query::bind::{MergeAction, MergeWhenClause, TargetRowSource, Triggers};
 use sextant_query::expr::Expr;
-use sextant_query::plan::Watch;
+use sextant_query::plan::Instrumentation;
 use sextant_query::session::debug_switches::Rewrites;
 use sextant_tables::table::RowId;
 use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::dml::{Change, Progress, Sets};
-use super::policies::{Asked, ask_policies};
-use super::target::{Rows, Target, Version};
+use super::dml::{ModifyProgress, ModifyTable, SetClause};
+use super::policies::{PolicyRowKind, check_policies};
+use super::target::{Target, TargetRows, TargetVersion};
 use super::triggers::FireTriggers;
 use crate::Cx;
 
@@ -27,7 +27,7 @@ const VERB: &str = "updated or deleted";
 #[derive(Debug)]
 pub struct Merge {
     /// The source rows, each preceded by the target row that it matches, if any.
-    pub rows: Rows,
+    pub rows: TargetRows,
     whens: Vec<(bool, Option<Expr>, Action)>,
 }
 
@@ -35,44 +35,51 @@ pub struct Merge {
 #[derive(Debug)]
 enum Action {
     Insert(Vec<Expr>),
-    Update(Sets),
+    Update(SetClause),
     Delete,
     Nothing,
 }
 
 impl Merge {
-    pub fn new(table: &Arc<TableInfo>, found: Found, whens: Vec<When>, rewrites: Rewrites) -> Merge {
+    pub fn new(
+        table: &Arc<TableInfo>,
+        found: TargetRowSource,
+        whens: Vec<MergeWhenClause>,
+        rewrites: Rewrites,
+    ) -> Merge {
         let action = |action| match action {
             MergeAction::Insert(row) => Action::Insert(row),
-            MergeAction::Update(sets) => Action::Update(Sets::new(table, sets)),
+            MergeAction::Update(sets) => Action::Update(SetClause::new(table, sets)),
             MergeAction::Delete => Action::Delete,
             MergeAction::Nothing => Action::Nothing,
         };
         let whens = whens.into_iter().map(|when| (when.matched, when.condition, action(when.action)));
-        Merge { rows: Rows::new(table, found, None, rewrites), whens: whens.collect() }
+        Merge { rows: TargetRows::new(table, found, None, rewrites), whens: whens.collect() }
     }
 
     /// Returns the SET clauses of the UPDATE actions.
-    pub(crate) fn updates(&self) -> impl Iterator<Item = &Sets> {
+    pub(crate) fn updates(&self) -> impl Iterator<Item = &SetClause> {
         self.whens
             .iter()
             .filter_map(|(.., action)| if let Action::Update(sets) = action { Some(sets) } else { None })
     }
 
     /// Returns the trigger events that this MERGE can cause.
-    pub fn events(&self) -> &'static [Events] {
+    pub fn events(&self) -> &'static [TriggerEventSet] {
         let has = |wanted: fn(&Action) -> bool| self.whens.iter().any(|(.., action)| wanted(action));
         let inserts = has(|action| matches!(action, Action::Insert(_)));
         let updates = has(|action| matches!(action, Action::Update(_)));
         let deletes = has(|action| matches!(action, Action::Delete));
         match (inserts, updates, deletes) {
-            (true, true, true) => &[Events::INSERT, Events::UPDATE, Events::DELETE],
-            (true, true, false) => &[Events::INSERT, Events::UPDATE],
-            (true, false, true) => &[Events::INSERT, Events::DELETE],
-            (false, true, true) => &[Events::UPDATE, Events::DELETE],
-            (true, false, false) => &[Events::INSERT],
-            (false, true, false) => &[Events::UPDATE],
-            (false, false, true) => &[Events::DELETE],
+            (true, true, true) => {
+                &[TriggerEventSet::INSERT, TriggerEventSet::UPDATE, TriggerEventSet::DELETE]
+            }
+            (true, true, false) => &[TriggerEventSet::INSERT, TriggerEventSet::UPDATE],
+            (true, false, true) => &[TriggerEventSet::INSERT, TriggerEventSet::DELETE],
+            (false, true, true) => &[TriggerEventSet::UPDATE, TriggerEventSet::DELETE],
+            (true, false, false) => &[TriggerEventSet::INSERT],
+            (false, true, false) => &[TriggerEventSet::UPDATE],
+            (false, false, true) => &[TriggerEventSet::DELETE],
             (false, false, false) => &[],
         }
     }
@@ -92,13 +99,13 @@ impl Merge {
     }
 }
 
-impl Change {
+impl ModifyTable {
     pub(crate) async fn run_merge(
         &self,
         merge: &Merge,
         cx: &mut Cx<'_>,
-        watch: Option<&Watch>,
-        changed: &mut Progress,
+        watch: Option<&Instrumentation>,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let mut finder = merge.rows.find(&self.table, watch);
         let mut ids = Vec::new();
@@ -119,11 +126,11 @@ impl Change {
     /// Checks that row-level security allows the action on a target row.
     async fn ask_target(&self, action: &Action, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
         let checks = match action {
-            Action::Update(_) => &self.guards.to_update,
-            Action::Delete => &self.guards.to_delete,
+            Action::Update(_) => &self.policy_checks.to_update,
+            Action::Delete => &self.policy_checks.to_delete,
             Action::Insert(_) | Action::Nothing => return Ok(()),
         };
-        ask_policies(&self.table, checks, (row, Asked::Target), cx).await
+        check_policies(&self.table, checks, (row, PolicyRowKind::Target), cx).await
     }
 
     /// Applies the WHEN MATCHED clauses to a row. Returns false if the row was deleted or no longer matches.
@@ -133,15 +140,20 @@ impl Change {
         at: (usize, RowId),
         seen: &[Datum],
         cx: &mut Cx<'_>,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<bool> {
         let mut row = seen.to_vec();
         let mut held = None;
         loop {
             let action = merge.action(true, &row, cx).await?;
             self.ask_target(action, &row, cx).await?;
-            let event = if matches!(action, Action::Update(_)) { Events::UPDATE } else { Events::DELETE };
-            let triggers = self.before(at.0, event).filter(|_| !matches!(action, Action::Nothing)).cloned();
+            let event = if matches!(action, Action::Update(_)) {
+                TriggerEventSet::UPDATE
+            } else {
+                TriggerEventSet::DELETE
+            };
+            let triggers =
+                self.before_row_triggers(at.0, event).filter(|_| !matches!(action, Action::Nothing)).cloned();
             if let Some(triggers) = triggers {
                 return self.merge_triggered(merge, &triggers, at, (&row, action), cx, changed).await;
             }
@@ -165,14 +177,14 @@ impl Change {
                     verb: VERB,
                 };
                 match target.lock_version(lock, &mut Vec::new(), cx).await? {
-                    Version::Seen => {}
-                    Version::Newest(newest) if held.is_none() => {
+                    TargetVersion::Seen => {}
+                    TargetVersion::Newest(newest) if held.is_none() => {
                         (row, held) = (newest, Some(lock));
                         continue;
                     }
-                    Version::Newest(_) => {}
-                    Version::Gone => return Ok(false),
-                    Version::Changed => return Err(changed_twice()),
+                    TargetVersion::Newest(_) => {}
+                    TargetVersion::Gone => return Ok(false),
+                    TargetVersion::SelfModified => return Err(changed_twice()),
                 }
             }
             match new {
@@ -192,19 +204,19 @@ impl Change {
         at: (usize, RowId),
         (seen, action): (&[Datum], &Action),
         cx: &mut Cx<'_>,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<bool> {
         let target =
             Target { at: at.0, leaf: self.leaves.get(at.0), rows: &merge.rows, id: at.1, seen, verb: VERB };
         let (row, action) = match target.lock_version(RowLock::Update, &mut Vec::new(), cx).await? {
-            Version::Seen => (seen.to_vec(), action),
-            Version::Newest(newest) => {
+            TargetVersion::Seen => (seen.to_vec(), action),
+            TargetVersion::Newest(newest) => {
                 let action = merge.action(true, &newest, cx).await?;
                 self.ask_target(action, &newest, cx).await?;
                 (newest, action)
             }
-            Version::Gone => return Ok(false),
-            Version::Changed => return Err(changed_twice()),
+            TargetVersion::Gone => return Ok(false),
+            TargetVersion::SelfModified => return Err(changed_twice()),
         };
         match action {
             Action::Update(sets) => {
@@ -213,8 +225,12 @@ impl Change {
                 }
             }
             Action::Delete => {
-                let own = self.leaves.get(at.0).whole(at.1, &row[..self.table.columns.len()], cx).await?;
-                if triggers.before_row(Events::DELETE, Some(&own), None, None, cx).await?.is_some() {
+                let own = self
+                    .leaves
+                    .get(at.0)
+                    .merge_with_stored(at.1, &row[..self.table.columns.len()], cx)
+                    .await?;
+                if triggers.before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_some() {
                     self.remove(at, row, cx, changed).await?;
                 }
             }
@@ -228,7 +244,7 @@ impl Change {
         values: &[Expr],
         beside: &[Datum],
         cx: &mut Cx<'_>,
-        changed: &mut Progress,
+        changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let row: Vec<Datum> = cx
             .compute(&mut |eval| {
@@ -238,11 +254,11 @@ impl Change {
         let mut one = RowBatch::new(row.len());
         one.push(row);
         let Some(row) = self.before_insert(one, cx).await?.into_rows().next() else { return Ok(()) };
-        let (leaf, row) = self.leaves.finish(row, None, &self.guards.inserted, cx).await?;
+        let (leaf, row) = self.leaves.route_and_validate(row, None, &self.policy_checks.inserted, cx).await?;
         relation::insert(cx.txn, &self.leaves.get(leaf).table, &row).await?;
         let mut one = RowBatch::new(row.len());
         one.push(row);
-        self.inserted(leaf, one, cx, changed).await
+        self.after_insert(leaf, one, cx, changed).await
     }
 }
 

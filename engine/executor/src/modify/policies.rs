@@ -8,7 +8,7 @@ use crate::Cx;
 
 /// The role of the row being checked, which determines the error message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Asked {
+pub(crate) enum PolicyRowKind {
     /// A row that is about to be written.
     New,
     /// An existing row that ON CONFLICT has found.
@@ -18,19 +18,19 @@ pub(crate) enum Asked {
 }
 
 /// Fails with 42501 if a row violates a row-level security policy. `row` starts with the table's columns.
-pub(crate) async fn ask_policies(
+pub(crate) async fn check_policies(
     table: &TableInfo,
     checks: &[PolicyCheck],
-    (row, asked): (&[Datum], Asked),
+    (row, asked): (&[Datum], PolicyRowKind),
     cx: &mut Cx<'_>,
 ) -> SqlResult<()> {
     for check in checks {
         if cx.compute(&mut |eval| check.condition.is_true(row, eval)).await? {
             continue;
         }
-        let which = if asked == Asked::Target { "target" } else { "new" };
+        let which = if asked == PolicyRowKind::Target { "target" } else { "new" };
         let policy = check.name.as_ref().map(|name| format!(" \"{name}\"")).unwrap_or_default();
-        let using = if asked == Asked::New { "" } else { " (USING expression)" };
+        let using = if asked == PolicyRowKind::New { "" } else { " (USING expression)" };
         let message = format!(
             "{which} row violates row-level security policy{policy}{using} for table \"{}\"",
             table.name

@@ -10,7 +10,7 @@ use sextant_tables::table::{RowBatch as Stored, RowId, TableScan};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, text_of};
 
 use super::loading;
-use super::returned::Returned;
+use super::returned::ReturnedRowsBuilder;
 use crate::Cx;
 use crate::node::Node;
 
@@ -39,14 +39,14 @@ impl Ids {
 }
 
 /// Deletes and inserts rows so that `table` holds exactly the result of `plan`. `key` is a unique index on plain columns.
-pub async fn become_rows(
+pub async fn refresh_concurrently(
     table: &Arc<TableInfo>,
     key: &IndexInfo,
     plan: &Plan,
     cx: &mut Cx<'_>,
 ) -> SqlResult<()> {
     let width = table.columns.len();
-    let (mut stay, mut come) = (Ids::default(), Returned::new(width));
+    let (mut stay, mut come) = (Ids::default(), ReturnedRowsBuilder::new(width));
     let mut node = Node::new(plan);
     while let Some(batch) = node.next_boxed(cx).await? {
         let mut new = RowBatch::new(width);
@@ -74,7 +74,7 @@ pub async fn become_rows(
     while let Some(rows) = come.next().await? {
         loading::insert(cx.txn, table, &rows, None, cx.ctx.maintenance_memory()).await?;
     }
-    loading::settle(cx.txn).await
+    loading::flush_pending_keys(cx.txn).await
 }
 
 /// Finds a stored row that is identical to `row`. A row with a NULL in its key never matches.

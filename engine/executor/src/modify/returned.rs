@@ -7,19 +7,19 @@ use sextant_values::{Datum, SqlResult};
 
 use crate::Cx;
 use crate::node::BATCH;
-use crate::spill::{Spool, StoredRows, budget, held};
+use crate::spill::{SpilledRowReader, Spool, budget, row_size};
 
 /// A buffer that collects result rows and spills them to disk beyond `work_mem`.
-pub struct Returned {
+pub struct ReturnedRowsBuilder {
     width: usize,
     rows: Vec<Vec<Datum>>,
     budget: Option<Budget>,
     spool: Option<Spool>,
 }
 
-impl Returned {
-    pub fn new(width: usize) -> Returned {
-        Returned { width, rows: Vec::new(), budget: None, spool: None }
+impl ReturnedRowsBuilder {
+    pub fn new(width: usize) -> ReturnedRowsBuilder {
+        ReturnedRowsBuilder { width, rows: Vec::new(), budget: None, spool: None }
     }
 
     pub async fn add(&mut self, rows: RowBatch, cx: &Cx<'_>) -> SqlResult<()> {
@@ -29,12 +29,12 @@ impl Returned {
                 spool.push(&row).await?;
                 continue;
             }
-            budget.take(held(&row));
+            budget.take(row_size(&row));
             self.rows.push(row);
             if budget.is_full() {
                 let spool = self.spool.insert(Spool::new(budget)?);
                 for row in std::mem::take(&mut self.rows) {
-                    budget.give(held(&row));
+                    budget.give(row_size(&row));
                     spool.push(&row).await?;
                 }
             }
@@ -56,7 +56,7 @@ impl Returned {
 /// A reader of buffered result rows, in their original order.
 pub enum ReturnedRows {
     Memory { width: usize, rows: std::vec::IntoIter<Vec<Datum>> },
-    Stored(StoredRows),
+    Stored(SpilledRowReader),
 }
 
 impl ReturnedRows {

@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo, stored};
-use sextant_query::bind::Found;
+use sextant_query::bind::TargetRowSource;
 use sextant_query::expr::Expr;
 use sextant_query::plan;
-use sextant_query::plan::{Plan, Scan, Seen, Watch};
+use sextant_query::plan::{Instrumentation, NodeStatistics, Plan, Scan};
 use sextant_query::session::debug_switches::Rewrites;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::leaves::{Leaf, Leaves};
+use super::leaves::{LeafTable, Leaves};
 use crate::Cx;
 use crate::node::Node;
 use crate::scan::{DecodeRows, Scanner};
@@ -20,18 +20,18 @@ use crate::watched::measured;
 
 /// The plan that finds the target rows of UPDATE, DELETE or MERGE.
 #[derive(Debug)]
-pub enum Rows {
+pub enum TargetRows {
     /// A scan of the target table alone.
     Scan(Arc<Scan>),
     /// WHERE CURRENT OF: the row of the target table on which the named cursor is positioned.
     Current(Arc<Scan>, String),
     /// A plan that returns the target's columns, the row id and any extra columns, and the condition over all of them.
-    Joined(Plan, Option<Expr>, Beside),
+    Joined(Plan, Option<Expr>, ExtraColumns),
 }
 
 /// Describes the extra columns that follow a target row and its id.
 #[derive(Debug, Clone, Copy)]
-pub struct Beside {
+pub struct ExtraColumns {
     /// Whether the OID of the row's partition or child table follows.
     table: bool,
     /// Whether columns from FROM or USING follow.
@@ -39,30 +39,32 @@ pub struct Beside {
 }
 
 /// A running search for target rows.
-pub enum Finder {
-    Scan(Box<Scanner>, Option<Arc<Seen>>),
+pub enum TargetRowReader {
+    Scan(Box<Scanner>, Option<Arc<NodeStatistics>>),
     Joined(Node, usize, bool),
     /// WHERE CURRENT OF. The cursor name becomes `None` once its row has been returned.
     Current(Arc<Scan>, Option<String>),
 }
 
-impl Rows {
+impl TargetRows {
     /// Plans the search for target rows. Out-of-line values and joined columns are fetched only if they are in `looked_at`; `None`
     /// fetches all.
     pub fn new(
         table: &Arc<TableInfo>,
-        found: Found,
+        found: TargetRowSource,
         looked_at: Option<&[usize]>,
         rewrites: Rewrites,
-    ) -> Rows {
+    ) -> TargetRows {
         let scan = |alias, filter| {
             let all: Vec<usize> = (0..table.columns.len()).collect();
             plan::plan_target(table.clone(), alias, filter, looked_at.unwrap_or(&all), rewrites)
         };
         match found {
-            Found::Alone { alias, filter } => Rows::Scan(scan(alias, filter)),
-            Found::Current { cursor, alias, filter } => Rows::Current(scan(alias, filter), cursor),
-            Found::Joined { rel, condition, divided } => {
+            TargetRowSource::SingleTable { alias, filter } => TargetRows::Scan(scan(alias, filter)),
+            TargetRowSource::CurrentOf { cursor, alias, filter } => {
+                TargetRows::Current(scan(alias, filter), cursor)
+            }
+            TargetRowSource::Joined { rel, condition, divided } => {
                 let mut columns: Vec<usize> = looked_at.map(<[usize]>::to_vec).unwrap_or_default();
                 condition.iter().for_each(|condition| condition.columns(&mut columns));
                 let own = table.columns.len();
@@ -70,26 +72,26 @@ impl Rows {
                 let last = own + usize::from(divided);
                 let needed = |n| n <= last || looked_at.is_none() || columns.contains(&n);
                 let needed = (0..rel.width()).map(needed).collect();
-                let beside = Beside { table: divided, others: rel.width() > last + 1 };
-                Rows::Joined(plan::plan_columns(rel, needed, rewrites), condition, beside)
+                let beside = ExtraColumns { table: divided, others: rel.width() > last + 1 };
+                TargetRows::Joined(plan::plan_columns(rel, needed, rewrites), condition, beside)
             }
         }
     }
 
     /// Whether a join may return the same target row more than once.
     fn may_repeat(&self) -> bool {
-        matches!(self, Rows::Joined(_, _, beside) if beside.others)
+        matches!(self, TargetRows::Joined(_, _, beside) if beside.others)
     }
 
-    pub fn find(&self, table: &TableInfo, watch: Option<&Watch>) -> Finder {
+    pub fn find(&self, table: &TableInfo, watch: Option<&Instrumentation>) -> TargetRowReader {
         match self {
-            Rows::Scan(scan) => {
+            TargetRows::Scan(scan) => {
                 let seen = watch.map(|watch| watch.of(Arc::as_ptr(scan).addr()));
-                Finder::Scan(Box::new(Scanner::new(scan.clone())), seen)
+                TargetRowReader::Scan(Box::new(Scanner::new(scan.clone())), seen)
             }
-            Rows::Current(scan, cursor) => Finder::Current(scan.clone(), Some(cursor.clone())),
-            Rows::Joined(plan, _, beside) => {
-                Finder::Joined(Node::watched(plan, watch), table.columns.len(), beside.table)
+            TargetRows::Current(scan, cursor) => TargetRowReader::Current(scan.clone(), Some(cursor.clone())),
+            TargetRows::Joined(plan, _, beside) => {
+                TargetRowReader::Joined(Node::instrumented(plan, watch), table.columns.len(), beside.table)
             }
         }
     }
@@ -98,20 +100,20 @@ impl Rows {
     /// satisfies the condition.
     async fn newest(
         &self,
-        leaf: &Leaf,
+        leaf: &LeafTable,
         (id, bytes): (RowId, &[u8]),
         seen: &[Datum],
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let condition = match self {
-            Rows::Scan(scan) | Rows::Current(scan, _) => {
+            TargetRows::Scan(scan) | TargetRows::Current(scan, _) => {
                 let mut newest = RowBatch::new(seen.len());
                 let is_meant = scan.decode_newest(id, bytes, cx, &mut newest).await?;
                 return Ok(is_meant.then(|| newest.row(0).to_vec()));
             }
-            Rows::Joined(_, condition, _) => condition,
+            TargetRows::Joined(_, condition, _) => condition,
         };
-        let mut row = leaf.shared(decode_newest(&leaf.table, id, bytes, cx).await?);
+        let mut row = leaf.to_target_layout(decode_newest(&leaf.table, id, bytes, cx).await?);
         row.extend_from_slice(&seen[row.len()..]);
         let is_meant = match condition {
             Some(condition) => cx.compute(&mut |eval| condition.is_true(&row, eval)).await?,
@@ -121,7 +123,7 @@ impl Rows {
     }
 }
 
-impl Finder {
+impl TargetRowReader {
     /// Returns the next batch, and fills `ids` with each row's leaf index and row id. An entry is `None` where an outer join found
     /// no target row.
     pub async fn next(
@@ -132,7 +134,7 @@ impl Finder {
     ) -> SqlResult<Option<RowBatch>> {
         ids.clear();
         match self {
-            Finder::Scan(scanner, seen) => {
+            TargetRowReader::Scan(scanner, seen) => {
                 let rows = match seen {
                     None => scanner.next(cx).await?,
                     Some(seen) => Box::pin(measured(seen, scanner.next(cx))).await?,
@@ -140,7 +142,7 @@ impl Finder {
                 ids.extend(scanner.ids.iter().map(|id| Some((0, *id))));
                 Ok(rows)
             }
-            Finder::Current(scan, cursor) => {
+            TargetRowReader::Current(scan, cursor) => {
                 let Some(cursor) = cursor.take() else { return Ok(None) };
                 let id = current_row(cx, &cursor, &scan.table)?;
                 let (mut bytes, mut found) = (Vec::new(), RowBatch::new(scan.width()));
@@ -150,11 +152,11 @@ impl Finder {
                 }
                 Ok(Some(found))
             }
-            Finder::Joined(node, at, divided) => {
+            TargetRowReader::Joined(node, at, divided) => {
                 let rows = node.next_boxed(cx).await?;
                 for row in rows.iter().flat_map(RowBatch::rows) {
                     let leaf = match row[*at + 1..].first().and_then(Datum::as_i64).filter(|_| *divided) {
-                        Some(oid) => leaves.place(oid)?,
+                        Some(oid) => leaves.index_of(oid)?,
                         None => 0,
                     };
                     ids.push(row[*at].as_i64().map(|id| (leaf, RowId(id as u64))));
@@ -192,8 +194,8 @@ fn current_row(cx: &Cx<'_>, cursor: &str, table: &TableInfo) -> SqlResult<RowId>
 pub(crate) struct Target<'a> {
     /// The index of the leaf table that holds the row.
     pub(crate) at: usize,
-    pub(crate) leaf: &'a Leaf,
-    pub(crate) rows: &'a Rows,
+    pub(crate) leaf: &'a LeafTable,
+    pub(crate) rows: &'a TargetRows,
     pub(crate) id: RowId,
     /// The row as the snapshot sees it, followed by the joined columns.
     pub(crate) seen: &'a [Datum],
@@ -202,13 +204,13 @@ pub(crate) struct Target<'a> {
 }
 
 /// The version of a target row that is to be modified, as determined by locking it.
-pub(crate) enum Version {
+pub(crate) enum TargetVersion {
     Seen,
     Newest(Vec<Datum>),
     /// The row was deleted or no longer satisfies the condition.
     Gone,
     /// The current statement has already modified the row.
-    Changed,
+    SelfModified,
 }
 
 /// Decodes a row version that may be newer than the statement, using the newest type definitions.
@@ -245,10 +247,10 @@ impl Target<'_> {
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         Ok(match self.lock_version(lock, bytes, cx).await? {
-            Version::Seen => Some(self.seen.to_vec()),
-            Version::Newest(row) => Some(row),
-            Version::Changed => self.may_skip_changed(cx).map(|()| None)?,
-            Version::Gone => None,
+            TargetVersion::Seen => Some(self.seen.to_vec()),
+            TargetVersion::Newest(row) => Some(row),
+            TargetVersion::SelfModified => self.may_skip_changed(cx).map(|()| None)?,
+            TargetVersion::Gone => None,
         })
     }
 
@@ -256,20 +258,20 @@ impl Target<'_> {
     /// function modified the row and skipping it would lose a change, so this fails with 27000.
     pub(crate) fn may_skip_changed(&self, cx: &mut Cx<'_>) -> SqlResult<()> {
         let has_run_others = cx.txn.snapshot().command > cx.snapshot.command;
-        let is_changed_by_routine = has_run_others && !cx.changes_in_with && !self.rows.may_repeat();
+        let is_changed_by_routine = has_run_others && !cx.has_modifying_cte && !self.rows.may_repeat();
         if is_changed_by_routine { Err(triggered_change(self.verb)) } else { Ok(()) }
     }
 
     /// Returns the row's current bytes, including changes by this statement's triggers, or `None` if it was deleted.
-    pub(crate) async fn as_it_is(&self, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<u8>>> {
+    pub(crate) async fn current_bytes(&self, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<u8>>> {
         let (mut newest, mut bytes) = (cx.txn.newest(), Vec::new());
         newest.command = u32::MAX;
         Ok(self.leaf.table.store.get(&newest, self.id, &mut bytes).await?.then_some(bytes))
     }
 
     /// Fails with `27000` if a trigger has modified the row for which it fired.
-    pub(crate) async fn must_be(&self, before: &Option<Vec<u8>>, cx: &mut Cx<'_>) -> SqlResult<()> {
-        if self.as_it_is(cx).await? == *before { Ok(()) } else { Err(triggered_change(self.verb)) }
+    pub(crate) async fn check_unchanged(&self, before: &Option<Vec<u8>>, cx: &mut Cx<'_>) -> SqlResult<()> {
+        if self.current_bytes(cx).await? == *before { Ok(()) } else { Err(triggered_change(self.verb)) }
     }
 
     pub(crate) async fn lock_version(
@@ -277,16 +279,16 @@ impl Target<'_> {
         lock: RowLock,
         bytes: &mut Vec<u8>,
         cx: &mut Cx<'_>,
-    ) -> SqlResult<Version> {
+    ) -> SqlResult<TargetVersion> {
         let outcome = self.leaf.table.store.lock_row(cx.txn, self.id, lock, LockWait::Block, bytes).await?;
         Ok(match outcome {
-            LockOutcome::Locked => Version::Seen,
+            LockOutcome::Locked => TargetVersion::Seen,
             LockOutcome::Updated => {
                 let newest = Box::pin(self.rows.newest(self.leaf, (self.id, bytes), self.seen, cx)).await?;
-                newest.map_or(Version::Gone, Version::Newest)
+                newest.map_or(TargetVersion::Gone, TargetVersion::Newest)
             }
-            LockOutcome::Gone => Version::Gone,
-            LockOutcome::SelfModified => Version::Changed,
+            LockOutcome::Gone => TargetVersion::Gone,
+            LockOutcome::SelfModified => TargetVersion::SelfModified,
         })
     }
 }

@@ -5,19 +5,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_catalog::deferred::Deferred;
-use sextant_catalog::{Events, Firing, TriggerInfo, must_exclude};
-use sextant_query::bind::{BoundTrigger, Does, GivenTable, Triggers};
+use sextant_catalog::deferred::DeferredChecks;
+use sextant_catalog::{TriggerEventSet, TriggerFiringTime, TriggerInfo, check_exclusion};
+use sextant_query::bind::{BoundTrigger, TransitionTable, TriggerAction, Triggers};
 use sextant_values::{Datum, SqlResult};
 
 use super::loading;
 use super::refresh::are_identical;
 use crate::Cx;
-use crate::modify::deferred::Check;
-use crate::routines::Fired;
+use crate::modify::deferred::DeferredCheck;
+use crate::routines::TriggerCall;
 
 /// The columns that an UPDATE assigns, if known. They select `UPDATE OF` triggers.
-pub(crate) type Set<'a> = Option<&'a [usize]>;
+pub(crate) type AssignedColumns<'a> = Option<&'a [usize]>;
 
 /// Fires the triggers of one relation.
 #[expect(
@@ -26,22 +26,22 @@ pub(crate) type Set<'a> = Option<&'a [usize]>;
 )]
 pub trait FireTriggers {
     /// Whether any BEFORE ROW trigger fires for this event.
-    fn come_before(&self, event: Events, set: Set<'_>) -> bool;
+    fn come_before(&self, event: TriggerEventSet, set: AssignedColumns<'_>) -> bool;
 
     /// Fires the BEFORE ROW triggers. Returns the resulting row, or `None` if a trigger skips the operation.
     async fn before_row(
         &self,
-        event: Events,
+        event: TriggerEventSet,
         old: Option<&[Datum]>,
         new: Option<Vec<Datum>>,
-        set: Set<'_>,
+        set: AssignedColumns<'_>,
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>>;
 
     /// Fires a view's INSTEAD OF triggers. Returns the row from the last trigger, or `None` if one returned NULL.
     async fn instead_of_row(
         &self,
-        event: Events,
+        event: TriggerEventSet,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
         cx: &mut Cx<'_>,
@@ -50,43 +50,43 @@ pub trait FireTriggers {
     /// Fires the statement-level triggers.
     async fn statement(
         &self,
-        time: Firing,
-        event: Events,
-        set: Set<'_>,
-        moved: Option<&Moved>,
+        time: TriggerFiringTime,
+        event: TriggerEventSet,
+        set: AssignedColumns<'_>,
+        moved: Option<&TransitionTables>,
         cx: &mut Cx<'_>,
     ) -> SqlResult<()>;
 
     /// Adds a modified row to the statement's transition tables.
-    fn note_moved(&self, moved: &Moved, old: Option<&[Datum]>, new: Option<&[Datum]>);
+    fn note_moved(&self, moved: &TransitionTables, old: Option<&[Datum]>, new: Option<&[Datum]>);
 }
 
 impl FireTriggers for Triggers {
-    fn come_before(&self, event: Events, set: Set<'_>) -> bool {
-        self.firing(Firing::Before, true, event, set).next().is_some()
+    fn come_before(&self, event: TriggerEventSet, set: AssignedColumns<'_>) -> bool {
+        self.firing(TriggerFiringTime::Before, true, event, set).next().is_some()
     }
 
     async fn before_row(
         &self,
-        event: Events,
+        event: TriggerEventSet,
         old: Option<&[Datum]>,
         new: Option<Vec<Datum>>,
-        set: Set<'_>,
+        set: AssignedColumns<'_>,
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let mut row = new.or_else(|| old.map(<[Datum]>::to_vec)).unwrap_or_default();
-        for one in self.firing(Firing::Before, true, event, set) {
-            let new = (event != Events::DELETE).then_some(&row[..]);
-            if !is_meant(self, one, old, new, cx).await? {
+        for one in self.firing(TriggerFiringTime::Before, true, event, set) {
+            let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
+            if !passes_when(self, one, old, new, cx).await? {
                 continue;
             }
             let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
-            if event != Events::DELETE {
-                let changed = self.whole(given);
+            if event != TriggerEventSet::DELETE {
+                let changed = self.with_dropped_columns(given);
                 let assigned = || self.domains.iter().filter(|(n, _)| changed[*n] != row[*n]);
                 if assigned().next().is_some() {
                     cx.compute(&mut |eval| {
-                        assigned().try_for_each(|(n, rules)| rules.ask(&changed[*n], eval))
+                        assigned().try_for_each(|(n, rules)| rules.check(&changed[*n], eval))
                     })
                     .await?;
                 }
@@ -98,44 +98,44 @@ impl FireTriggers for Triggers {
 
     async fn instead_of_row(
         &self,
-        event: Events,
+        event: TriggerEventSet,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let mut row = new.or(old).map(<[Datum]>::to_vec).unwrap_or_default();
-        for one in self.firing(Firing::Instead, true, event, None) {
-            let new = (event != Events::DELETE).then_some(&row[..]);
+        for one in self.firing(TriggerFiringTime::Instead, true, event, None) {
+            let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
             let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
-            row = self.whole(given);
+            row = self.with_dropped_columns(given);
         }
         Ok(Some(row))
     }
 
     async fn statement(
         &self,
-        time: Firing,
-        event: Events,
-        set: Set<'_>,
-        moved: Option<&Moved>,
+        time: TriggerFiringTime,
+        event: TriggerEventSet,
+        set: AssignedColumns<'_>,
+        moved: Option<&TransitionTables>,
         cx: &mut Cx<'_>,
     ) -> SqlResult<()> {
         for one in self.firing(time, false, event, set) {
-            if is_meant(self, one, None, None, cx).await? {
+            if passes_when(self, one, None, None, cx).await? {
                 call(self, one, event, (None, None), moved, cx).await?;
             }
         }
         Ok(())
     }
 
-    fn note_moved(&self, moved: &Moved, old: Option<&[Datum]>, new: Option<&[Datum]>) {
-        let shown = |row: Option<&[Datum]>| row.map(|row| self.shown(row));
+    fn note_moved(&self, moved: &TransitionTables, old: Option<&[Datum]>, new: Option<&[Datum]>) {
+        let shown = |row: Option<&[Datum]>| row.map(|row| self.without_dropped_columns(row));
         moved.note(event_of(old, new), shown(old), shown(new));
     }
 }
 
 /// Evaluates a trigger's WHEN condition.
-async fn is_meant(
+async fn passes_when(
     triggers: &Triggers,
     one: &BoundTrigger,
     old: Option<&[Datum]>,
@@ -151,30 +151,37 @@ async fn is_meant(
 async fn call(
     triggers: &Triggers,
     one: &BoundTrigger,
-    event: Events,
+    event: TriggerEventSet,
     (old, new): (Option<&[Datum]>, Option<&[Datum]>),
-    moved: Option<&Moved>,
+    moved: Option<&TransitionTables>,
     cx: &mut Cx<'_>,
 ) -> SqlResult<Option<Vec<Datum>>> {
     let routine = match (&one.does, new) {
-        (Does::Call(routine), _) => routine,
-        (Does::Exclude, Some(new)) => {
+        (TriggerAction::Call(routine), _) => routine,
+        (TriggerAction::CheckExclusion, Some(new)) => {
             return exclude(triggers, one.info.oid, old, new, cx).await.map(|()| None);
         }
-        (Does::Exclude, None) => return Ok(None),
-        (Does::Set(column, value), Some(new)) => {
+        (TriggerAction::CheckExclusion, None) => return Ok(None),
+        (TriggerAction::Set(column, value), Some(new)) => {
             let value = cx.compute(&mut |eval| value.eval(new, eval).map(Cow::into_owned)).await?;
             let mut row = new.to_vec();
             row[*column] = value;
-            return Ok(Some(triggers.shown(&row)));
+            return Ok(Some(triggers.without_dropped_columns(&row)));
         }
-        (Does::SkipRedundant, Some(new)) if old.is_some_and(|old| is_unchanged(triggers, old, new)) => {
+        (TriggerAction::SkipRedundant, Some(new))
+            if old.is_some_and(|old| is_unchanged(triggers, old, new)) =>
+        {
             return Ok(None);
         }
-        (Does::Set(..) | Does::SkipRedundant, row) => return Ok(row.or(old).map(|row| triggers.shown(row))),
+        (TriggerAction::Set(..) | TriggerAction::SkipRedundant, row) => {
+            return Ok(row.or(old).map(|row| triggers.without_dropped_columns(row)));
+        }
     };
-    let (old, new) = (old.map(|row| triggers.shown(row)), new.map(|row| triggers.shown(row)));
-    let fired = Fired {
+    let (old, new) = (
+        old.map(|row| triggers.without_dropped_columns(row)),
+        new.map(|row| triggers.without_dropped_columns(row)),
+    );
+    let fired = TriggerCall {
         trigger: &one.info,
         routine,
         event,
@@ -199,19 +206,24 @@ async fn exclude(
     let Some(table) = view.table(triggers.relation.2) else { return Ok(()) };
     let Some(index) = table.indexes.iter().find(|one| one.oid == index) else { return Ok(()) };
     // The row's index entry may still be buffered.
-    loading::settle(cx.txn).await?;
+    loading::flush_pending_keys(cx.txn).await?;
     match old.is_some_and(|old| index.same_inputs(old, new)) {
         true => Ok(()),
-        false => Box::pin(must_exclude(cx.txn, table, index, new, false)).await,
+        false => Box::pin(check_exclusion(cx.txn, table, index, new, false)).await,
     }
 }
 
 /// Returns the transition tables that the trigger's REFERENCING clause names.
-fn tables(triggers: &Triggers, one: &BoundTrigger, event: Events, moved: &Moved) -> Vec<GivenTable> {
+fn tables(
+    triggers: &Triggers,
+    one: &BoundTrigger,
+    event: TriggerEventSet,
+    moved: &TransitionTables,
+) -> Vec<TransitionTable> {
     let rows = moved.0.lock().get(&event.0).cloned().unwrap_or_default();
     let names = [&one.info.old_table, &one.info.new_table];
     let table = |(name, rows): (&Option<String>, GivenRows)| {
-        Some(GivenTable { name: name.clone()?, shape: triggers.shape.clone(), rows })
+        Some(TransitionTable { name: name.clone()?, shape: triggers.shape.clone(), rows })
     };
     names.into_iter().zip(rows).filter_map(table).collect()
 }
@@ -221,11 +233,11 @@ type GivenRows = Arc<Vec<Vec<Datum>>>;
 
 /// A statement's transition tables: the old and new rows for each event.
 #[derive(Debug, Default)]
-pub struct Moved(Mutex<BTreeMap<i16, [GivenRows; 2]>>);
+pub struct TransitionTables(Mutex<BTreeMap<i16, [GivenRows; 2]>>);
 
-impl Moved {
+impl TransitionTables {
     /// Adds a row in the form that trigger functions see.
-    fn note(&self, event: Events, old: Option<Vec<Datum>>, new: Option<Vec<Datum>>) {
+    fn note(&self, event: TriggerEventSet, old: Option<Vec<Datum>>, new: Option<Vec<Datum>>) {
         let mut all = self.0.lock();
         let [before, after] = all.entry(event.0).or_default();
         // The rows are not shared yet, so nothing is copied: triggers read them only after all rows are modified.
@@ -236,25 +248,25 @@ impl Moved {
 
 fn is_unchanged(triggers: &Triggers, old: &[Datum], new: &[Datum]) -> bool {
     are_identical(
-        &triggers.shown(old),
-        &triggers.shown(new),
+        &triggers.without_dropped_columns(old),
+        &triggers.without_dropped_columns(new),
         triggers.shape.fields.iter().map(|field| field.ty),
     )
 }
 
-fn event_of(old: Option<&[Datum]>, new: Option<&[Datum]>) -> Events {
+fn event_of(old: Option<&[Datum]>, new: Option<&[Datum]>) -> TriggerEventSet {
     match (old, new) {
-        (None, _) => Events::INSERT,
-        (Some(_), None) => Events::DELETE,
-        (Some(_), Some(_)) => Events::UPDATE,
+        (None, _) => TriggerEventSet::INSERT,
+        (Some(_), None) => TriggerEventSet::DELETE,
+        (Some(_), Some(_)) => TriggerEventSet::UPDATE,
     }
 }
 
 /// Whether a constraint trigger is deferred until COMMIT.
-fn waits(one: &BoundTrigger, cx: &Cx<'_>) -> bool {
+fn is_deferred(one: &BoundTrigger, cx: &Cx<'_>) -> bool {
     let timing = one.info.timing();
-    match cx.txn.attached::<Deferred>() {
-        Some(deferred) => deferred.waits(one.info.oid, timing),
+    match cx.txn.attached::<DeferredChecks>() {
+        Some(deferred) => deferred.is_deferred(one.info.oid, timing),
         None => timing.is_deferred(),
     }
 }
@@ -263,7 +275,7 @@ fn waits(one: &BoundTrigger, cx: &Cx<'_>) -> bool {
 #[derive(Debug)]
 pub struct ChangedRow {
     pub triggers: Arc<Triggers>,
-    pub event: Events,
+    pub event: TriggerEventSet,
     pub old: Option<Vec<Datum>>,
     pub new: Option<Vec<Datum>>,
     /// The columns that an UPDATE assigned, if known.
@@ -279,7 +291,7 @@ impl ChangedRow {
         set: Option<&Arc<[usize]>>,
     ) -> Option<ChangedRow> {
         let event = event_of(old, new);
-        triggers.firing(Firing::After, true, event, set.map(|set| &**set)).next()?;
+        triggers.firing(TriggerFiringTime::After, true, event, set.map(|set| &**set)).next()?;
         Some(ChangedRow {
             triggers: triggers.clone(),
             event,
@@ -291,13 +303,13 @@ impl ChangedRow {
 
     /// Fires the row's AFTER triggers, and queues the deferred ones for COMMIT. As in PostgreSQL, WHEN is evaluated now even for
     /// those.
-    pub async fn fire(self, moved: Option<&Moved>, cx: &mut Cx<'_>) -> SqlResult<()> {
+    pub async fn fire(self, moved: Option<&TransitionTables>, cx: &mut Cx<'_>) -> SqlResult<()> {
         let (rows, mut later) = ((self.old.as_deref(), self.new.as_deref()), Vec::new());
-        for one in self.triggers.firing(Firing::After, true, self.event, self.set.as_deref()) {
-            if !is_meant(&self.triggers, one, rows.0, rows.1, cx).await? {
+        for one in self.triggers.firing(TriggerFiringTime::After, true, self.event, self.set.as_deref()) {
+            if !passes_when(&self.triggers, one, rows.0, rows.1, cx).await? {
                 continue;
             }
-            if waits(one, cx) {
+            if is_deferred(one, cx) {
                 let place = self.triggers.all.iter().position(|other| other.info.oid == one.info.oid);
                 later.extend(place.map(|place| (place, one.info.timing())));
                 continue;
@@ -307,7 +319,7 @@ impl ChangedRow {
         if !later.is_empty() {
             let row = Arc::new(self);
             for (place, timing) in later {
-                Deferred::of(cx.txn).ask(Check::Fire(row.clone(), place), timing);
+                DeferredChecks::of(cx.txn).enqueue(DeferredCheck::Trigger(row.clone(), place), timing);
             }
         }
         Ok(())
@@ -319,7 +331,9 @@ impl ChangedRow {
         let one = &self.triggers.all[place];
         let view = cx.db.catalog.view(Some(cx.txn));
         let is_it = |there: &Arc<TriggerInfo>| there.oid == one.info.oid;
-        if matches!(one.does, Does::Call(_)) && !view.triggers_on(one.info.relation).iter().any(is_it) {
+        if matches!(one.does, TriggerAction::Call(_))
+            && !view.triggers_on(one.info.relation).iter().any(is_it)
+        {
             return Ok(());
         }
         call(&self.triggers, one, self.event, rows, None, cx).await.map(drop)

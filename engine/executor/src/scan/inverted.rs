@@ -3,10 +3,10 @@
 //!
 //! The index is lossy: every candidate row is rechecked against all conditions.
 
-use sextant_catalog::{RowBatch, TOO_LONG, inverted_key};
+use sextant_catalog::{OVERSIZED_VALUE_KEY, RowBatch, inverted_key};
 use sextant_pages::btree::Near;
 use sextant_query::expr::EvalCx;
-use sextant_query::plan::{Asked, InvertedAccess, Scan};
+use sextant_query::plan::{InvertedAccess, InvertedQuery, Scan};
 use sextant_tables::table::{Posted, Postings, RowId};
 use sextant_values::SqlResult;
 use sextant_values::inverted::Search;
@@ -21,8 +21,8 @@ const MANY_MORE: u64 = 32;
 const ALWAYS_FEW: u64 = 1000;
 
 /// A running scan of an inverted index.
-pub(crate) struct Finder {
-    rows: Rows,
+pub(crate) struct InvertedScan {
+    rows: PostingTree,
     /// The row id at which the scan resumes.
     from: RowId,
     /// The position of the last row found, which speeds up the next lookup.
@@ -32,30 +32,30 @@ pub(crate) struct Finder {
 }
 
 /// A tree of posting lists, combined with AND and OR.
-enum Rows {
+enum PostingTree {
     None,
     With(Postings),
-    All(Vec<Rows>),
-    Any(Vec<Rows>),
+    All(Vec<PostingTree>),
+    Any(Vec<PostingTree>),
 }
 
-impl Rows {
-    fn new(search: Search<Vec<u8>>) -> Rows {
-        let each = |parts: Vec<_>| parts.into_iter().map(Rows::new).collect();
+impl PostingTree {
+    fn new(search: Search<Vec<u8>>) -> PostingTree {
+        let each = |parts: Vec<_>| parts.into_iter().map(PostingTree::new).collect();
         match search {
-            Search::Everything | Search::Nothing => Rows::None,
-            Search::Key(key) => Rows::With(Postings::new(key)),
-            Search::All(parts) => Rows::All(each(parts)),
-            Search::Any(ways) => Rows::Any(each(ways)),
+            Search::Everything | Search::Nothing => PostingTree::None,
+            Search::Key(key) => PostingTree::With(Postings::new(key)),
+            Search::All(parts) => PostingTree::All(each(parts)),
+            Search::Any(ways) => PostingTree::Any(each(ways)),
         }
     }
 
     /// Returns the first matching row id at or after `from`.
     fn seek(&mut self, from: RowId) -> Posted {
         match self {
-            Rows::None => Posted::End,
-            Rows::With(postings) => postings.seek(from),
-            Rows::All(parts) => {
+            PostingTree::None => Posted::End,
+            PostingTree::With(postings) => postings.seek(from),
+            PostingTree::All(parts) => {
                 let mut row = from;
                 loop {
                     let before = row;
@@ -70,7 +70,7 @@ impl Rows {
                     }
                 }
             }
-            Rows::Any(ways) => {
+            PostingTree::Any(ways) => {
                 let (mut first, mut is_read) = (None, true);
                 for way in ways {
                     match way.seek(from) {
@@ -91,20 +91,22 @@ impl Rows {
     /// Collects the posting lists that need their next leaf read.
     fn unread<'r>(&'r mut self, out: &mut Vec<&'r mut Postings>) {
         match self {
-            Rows::None => {}
-            Rows::With(postings) if postings.is_wanted() => out.push(postings),
-            Rows::With(_) => {}
-            Rows::All(parts) | Rows::Any(parts) => parts.iter_mut().for_each(|part| part.unread(out)),
+            PostingTree::None => {}
+            PostingTree::With(postings) if postings.is_wanted() => out.push(postings),
+            PostingTree::With(_) => {}
+            PostingTree::All(parts) | PostingTree::Any(parts) => {
+                parts.iter_mut().for_each(|part| part.unread(out))
+            }
         }
     }
 
     /// Estimates the number of matching rows in a table with `ids` row ids.
     fn about(&self, ids: u64) -> u64 {
         match self {
-            Rows::None => 0,
-            Rows::With(postings) => postings.about(ids),
-            Rows::All(parts) => parts.iter().map(|part| part.about(ids)).min().unwrap_or(0),
-            Rows::Any(ways) => ways.iter().map(|way| way.about(ids)).sum(),
+            PostingTree::None => 0,
+            PostingTree::With(postings) => postings.about(ids),
+            PostingTree::All(parts) => parts.iter().map(|part| part.about(ids)).min().unwrap_or(0),
+            PostingTree::Any(ways) => ways.iter().map(|way| way.about(ids)).sum(),
         }
     }
 
@@ -112,58 +114,58 @@ impl Rows {
     /// key is cheaper than merging with a long list.
     fn simplify(&mut self, ids: u64) {
         match self {
-            Rows::None | Rows::With(_) => {}
-            Rows::All(parts) => {
+            PostingTree::None | PostingTree::With(_) => {}
+            PostingTree::All(parts) => {
                 parts.iter_mut().for_each(|part| part.simplify(ids));
                 let rarest = parts.iter().map(|part| part.about(ids)).min().unwrap_or(0);
                 let most = rarest.saturating_mul(MANY_MORE).min(ids / 2).max(rarest);
                 parts.retain(|part| part.about(ids) <= most);
             }
-            Rows::Any(ways) => ways.iter_mut().for_each(|way| way.simplify(ids)),
+            PostingTree::Any(ways) => ways.iter_mut().for_each(|way| way.simplify(ids)),
         }
     }
 }
 
 /// Evaluates the index conditions into a tree of search keys.
-fn search(access: &InvertedAccess, asked: &Asked, cx: &EvalCx<'_>) -> SqlResult<Search<Vec<u8>>> {
-    let each = |parts: &[Asked]| -> SqlResult<Vec<Search<Vec<u8>>>> {
+fn search(access: &InvertedAccess, asked: &InvertedQuery, cx: &EvalCx<'_>) -> SqlResult<Search<Vec<u8>>> {
+    let each = |parts: &[InvertedQuery]| -> SqlResult<Vec<Search<Vec<u8>>>> {
         parts.iter().map(|part| search(access, part, cx)).collect()
     };
     Ok(match asked {
-        Asked::One(column, question, about) => match access.index.columns[*column].class {
+        InvertedQuery::One(column, question, about) => match access.index.columns[*column].class {
             Some(class) => {
                 let about = about.eval(&[], cx)?;
                 class.search(*question, &about).map(&|hash| inverted_key(*column, hash))
             }
             None => Search::Everything,
         },
-        Asked::All(parts) => Search::all(each(parts)?),
-        Asked::Any(ways) => Search::any(each(ways)?),
+        InvertedQuery::All(parts) => Search::all(each(parts)?),
+        InvertedQuery::Any(ways) => Search::any(each(ways)?),
     })
 }
 
-impl Finder {
+impl InvertedScan {
     /// Starts the scan. Returns `None` if so many rows match that a sequential scan is faster.
     pub(crate) async fn start(
         scan: &Scan,
         access: &InvertedAccess,
         cx: &Cx<'_>,
-    ) -> SqlResult<Option<Finder>> {
+    ) -> SqlResult<Option<InvertedScan>> {
         let wanted = {
             let eval = cx.eval();
-            let parts = access.asked.iter().map(|(_, asked)| search(access, asked, &eval));
+            let parts = access.conditions.iter().map(|(_, asked)| search(access, asked, &eval));
             Search::all(parts.collect::<SqlResult<Vec<_>>>()?)
         };
         let wanted = match wanted {
             Search::Everything => return Ok(None),
             Search::Nothing => Search::Nothing,
-            wanted => Search::any([wanted, Search::Key(TOO_LONG.to_vec())]),
+            wanted => Search::any([wanted, Search::Key(OVERSIZED_VALUE_KEY.to_vec())]),
         };
         if wanted == Search::Everything {
             return Ok(None);
         }
         let (from, near) = (RowId(0), Near::default());
-        let mut finder = Finder { rows: Rows::new(wanted), from, near, batch: FIRST_ROWS };
+        let mut finder = InvertedScan { rows: PostingTree::new(wanted), from, near, batch: FIRST_ROWS };
         finder.read(scan, access, cx).await?;
         let ids = scan.table.store.rows_at_most().await?;
         if ids > ALWAYS_FEW && finder.rows.about(ids) > ids / 3 {

@@ -5,13 +5,13 @@ pub(crate) mod range;
 
 use std::sync::Arc;
 
-use inverted::Finder;
+use inverted::InvertedScan;
 use range::{KeyRange, ranges};
 use sextant_catalog::{RowBatch, stored};
 use sextant_pages::btree::{Direction, Near};
 use sextant_query::bind::RowLocking;
 use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::{Access, Alternatives, IndexAccess, Scan};
+use sextant_query::plan::{Access, IndexAccess, KeyValues, Scan};
 use sextant_query::session::debug_switches::Switch;
 use sextant_tables::table::{IndexScan, RowId, Table, TableScan};
 use sextant_tables::turn::Pace;
@@ -20,8 +20,8 @@ use sextant_values::row::has_large;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::lock::lock_row;
-use super::{Cx, StandIn};
-use crate::vectorized::{ROWS, Sieve, selection};
+use super::{Cx, EpqTuple};
+use crate::vectorized::{ROWS, VectorFilter, storage_pushdown};
 
 /// The number of rows in an index scan's first batch. Batches then grow up to `ROWS_MAX`, so little is wasted when few rows are
 /// needed.
@@ -59,7 +59,7 @@ enum State {
     Start,
     Table(Reading),
     Index(Box<IndexState>),
-    Inverted(Box<Finder>),
+    Inverted(Box<InvertedScan>),
     Done,
 }
 
@@ -69,17 +69,17 @@ struct Reading {
     /// The encoded rows of one or more leaves. `taken` counts those already consumed.
     batch: table::RowBatch,
     taken: usize,
-    sieve: Sieving,
+    sieve: VectorFilterState,
     /// The row id ranges to scan after the current one, if only part of the table is read.
     parts: std::vec::IntoIter<(RowId, RowId)>,
 }
 
 /// The state of a sequential scan's vectorized filter.
-enum Sieving {
+enum VectorFilterState {
     /// The filter is not compiled yet, because that pays off only from the second batch.
     Later,
     No,
-    Yes(Box<Sieve>),
+    Yes(Box<VectorFilter>),
 }
 
 struct IndexState {
@@ -104,21 +104,21 @@ impl Scanner {
 
     /// Hints that the consumer discards rows that fail `condition`. Such rows may still be returned, because only sequential scans
     /// without row locking use the hint.
-    pub(super) fn want_only(&mut self, condition: Expr) {
+    pub(super) fn hint_filter(&mut self, condition: Expr) {
         if let State::Table(reading) = &mut self.state
             && self.scan.locking.is_none()
         {
-            reading.sieve = Sieving::Later;
+            reading.sieve = VectorFilterState::Later;
             self.wanted = Some(condition);
         }
     }
 
     /// Hints that the consumer probably needs only one row.
-    pub(super) fn want_one(&mut self) {
+    pub(super) fn hint_one_row(&mut self) {
         self.first_rows = 1;
     }
 
-    pub(super) fn is_over(&self) -> bool {
+    pub(super) fn is_exhausted(&self) -> bool {
         matches!(self.state, State::Done) && self.unlocked.is_empty()
     }
 
@@ -127,9 +127,9 @@ impl Scanner {
     }
 
     /// Returns the scan's plan if it can feed a vectorized pipeline, which needs an unstarted sequential scan without row locking.
-    pub(super) fn foldable(&self, cx: &Cx<'_>) -> Option<Arc<Scan>> {
+    pub(super) fn vectorizable_scan(&self, cx: &Cx<'_>) -> Option<Arc<Scan>> {
         let is_whole = matches!((&self.state, &self.scan.access), (State::Start, Access::Table));
-        (is_whole && !self.scan.with_id && self.scan.locking.is_none() && cx.instead.is_empty())
+        (is_whole && !self.scan.with_id && self.scan.locking.is_none() && cx.epq_rows.is_empty())
             .then(|| self.scan.clone())
     }
 
@@ -172,7 +172,7 @@ impl Scanner {
     }
 
     /// Whether all buffered rows have been consumed.
-    pub(super) fn is_between(&self) -> bool {
+    pub(super) fn is_at_batch_boundary(&self) -> bool {
         match &self.state {
             State::Table(reading) => reading.taken == reading.batch.len(),
             _ => true,
@@ -190,13 +190,13 @@ impl Scanner {
     async fn next_unlocked(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {
             match &mut self.state {
-                State::Start if !cx.instead.is_empty() => {
+                State::Start if !cx.epq_rows.is_empty() => {
                     self.state = State::Done;
-                    return Box::pin(instead(&self.scan, cx)).await;
+                    return Box::pin(epq_row(&self.scan, cx)).await;
                 }
                 State::Start => self.state = start(&self.scan, self.first_rows, cx).await?,
                 State::Table(reading) => {
-                    turn::give_way().await;
+                    turn::yield_if_due().await;
                     if reading.taken == reading.batch.len()
                         && !reading.next(&self.scan, self.wanted.as_ref(), cx).await?
                     {
@@ -263,11 +263,11 @@ async fn start(scan: &Scan, first_rows: usize, cx: &Cx<'_>) -> SqlResult<State> 
             .hint("Use the REFRESH MATERIALIZED VIEW command."));
     }
     if let Access::Inverted(access) = &scan.access
-        && let Some(finder) = Box::pin(Finder::start(scan, access, cx)).await?
+        && let Some(finder) = Box::pin(InvertedScan::start(scan, access, cx)).await?
     {
         return Ok(State::Inverted(Box::new(finder)));
     }
-    let few = are_few(scan, cx).await?;
+    let few = prefers_lookups(scan, cx).await?;
     let Some(access) = index(scan, few) else {
         return Ok(State::Table(Reading::new(TableScan::new(cx.snapshot.clone()))));
     };
@@ -297,12 +297,12 @@ fn is_ruled_out(scan: &Scan, cx: &Cx<'_>) -> bool {
 }
 
 /// Whether a list of lookup values is short enough for index lookups to beat the alternative access path.
-async fn are_few(scan: &Scan, cx: &Cx<'_>) -> SqlResult<bool> {
-    let Access::Few(access, _) = &scan.access else { return Ok(false) };
+async fn prefers_lookups(scan: &Scan, cx: &Cx<'_>) -> SqlResult<bool> {
+    let Access::Adaptive(access, _) = &scan.access else { return Ok(false) };
     let few = match access.fixed.last() {
-        Some(Alternatives::Subquery(n)) => cx.eval().list(*n)?.few().map(<[Datum]>::len),
-        Some(Alternatives::Values(values)) => Some(values.len()),
-        Some(Alternatives::Elements(array)) => {
+        Some(KeyValues::Subquery(n)) => cx.eval().list(*n)?.retained_values().map(<[Datum]>::len),
+        Some(KeyValues::Values(values)) => Some(values.len()),
+        Some(KeyValues::Elements(array)) => {
             let count = array.eval(&[], &cx.eval())?.as_array().map_or(0, |array| array.items.len());
             if count <= ALWAYS_FEW {
                 return Ok(true);
@@ -405,10 +405,10 @@ impl DecodeRows for Scan {
 fn index(scan: &Scan, few: bool) -> Option<&IndexAccess> {
     match &scan.access {
         Access::Index(access) => Some(access),
-        Access::Few(access, _) if few => Some(access),
-        Access::Few(_, otherwise) => match &**otherwise {
+        Access::Adaptive(access, _) if few => Some(access),
+        Access::Adaptive(_, otherwise) => match &**otherwise {
             Access::Index(access) => Some(access),
-            Access::Table | Access::Few(..) | Access::Inverted(_) => None,
+            Access::Table | Access::Adaptive(..) | Access::Inverted(_) => None,
         },
         Access::Table | Access::Inverted(_) => None,
     }
@@ -439,10 +439,10 @@ fn decode_any(scan: &Scan, id: RowId, bytes: &[u8], data: &mut Vec<Datum>) -> Sq
 }
 
 /// Returns the row that replaces this table during an EvalPlanQual recheck.
-async fn instead(scan: &Scan, cx: &Cx<'_>) -> SqlResult<Option<RowBatch>> {
-    let stands_in = cx.instead.iter().find(|instead| instead.alias == scan.alias);
+async fn epq_row(scan: &Scan, cx: &Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    let stands_in = cx.epq_rows.iter().find(|instead| instead.alias == scan.alias);
     // Partitions and child tables share an alias, so the row may belong to another of them.
-    let Some(StandIn::Version(Some((table, id, bytes)))) = stands_in.map(|instead| &instead.row) else {
+    let Some(EpqTuple::Version(Some((table, id, bytes)))) = stands_in.map(|instead| &instead.row) else {
         return Ok(None);
     };
     if *table != scan.table.oid {
@@ -483,7 +483,7 @@ fn take_sifted(
     ids: &mut Vec<RowId>,
     out: &mut RowBatch,
 ) -> SqlResult<bool> {
-    let Sieving::Yes(sieve) = &reading.sieve else { return Ok(false) };
+    let VectorFilterState::Yes(sieve) = &reading.sieve else { return Ok(false) };
     let Some((passing, end)) = sieve.passing(scan, &reading.batch, reading.taken) else {
         return Ok(false);
     };
@@ -545,13 +545,13 @@ async fn lock(
 impl Reading {
     fn new(scan: TableScan) -> Reading {
         let (batch, parts) = (table::RowBatch::new(), Vec::new().into_iter());
-        Reading { scan, batch, taken: 0, sieve: Sieving::Later, parts }
+        Reading { scan, batch, taken: 0, sieve: VectorFilterState::Later, parts }
     }
 
     /// Passes the table scan the filter and columns to push down to storage nodes.
     fn select(&mut self, scan: &Scan, cx: &Cx<'_>) {
         let is_forced = cx.ctx.paths().storage_filters == Switch::Force;
-        self.scan.select_with(is_forced, || selection(scan, cx));
+        self.scan.select_with(is_forced, || storage_pushdown(scan, cx));
     }
 
     /// Buffers the next rows. The first call reads only one leaf, because a few rows may be enough.
@@ -562,12 +562,12 @@ impl Reading {
             Switch::Force => true,
             Switch::Off => false,
         };
-        if is_worth_it && matches!(self.sieve, Sieving::Later) {
-            let sieve = Sieve::new(scan, wanted, &cx.eval());
-            self.sieve = sieve.map_or(Sieving::No, |sieve| Sieving::Yes(Box::new(sieve)));
+        if is_worth_it && matches!(self.sieve, VectorFilterState::Later) {
+            let sieve = VectorFilter::new(scan, wanted, &cx.eval());
+            self.sieve = sieve.map_or(VectorFilterState::No, |sieve| VectorFilterState::Yes(Box::new(sieve)));
         }
         self.select(scan, cx);
-        let enough = if matches!(self.sieve, Sieving::Yes(_)) { ROWS } else { 1 };
+        let enough = if matches!(self.sieve, VectorFilterState::Yes(_)) { ROWS } else { 1 };
         while !self.scan.next_rows(&scan.table.store, &mut self.batch, enough).await? {
             let Some((from, end)) = self.parts.next() else { return Ok(false) };
             self.scan = TableScan::part(cx.snapshot.clone(), from, end);
@@ -608,7 +608,9 @@ impl IndexState {
                         len.is_some()
                     }
                     // The index conditions cover the whole filter, and the row's key is verified below.
-                    false if scan.answered => out.push_with(|data| decode_any(scan, id, bytes, data))?,
+                    false if scan.index_enforces_filter => {
+                        out.push_with(|data| decode_any(scan, id, bytes, data))?
+                    }
                     false => scan.decode_whole(id, bytes, cx, out)?,
                 };
                 if !passes {

@@ -5,7 +5,7 @@ use std::ops::Bound;
 
 use sextant_catalog::IndexColumn;
 use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::{Alternatives, Bounds, IndexAccess};
+use sextant_query::plan::{Bounds, IndexAccess, KeyValues};
 use sextant_values::{Datum, SqlResult, SqlType, key, oids};
 
 /// A range of encoded keys; bounds are prefixes ([`sextant_tables::table::IndexScan`]).
@@ -92,15 +92,15 @@ pub(crate) fn ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<Key
     Ok(ranges)
 }
 
-fn values<'c>(alternatives: &'c Alternatives, cx: &'c EvalCx<'_>) -> SqlResult<Vec<Cow<'c, Datum>>> {
+fn values<'c>(alternatives: &'c KeyValues, cx: &'c EvalCx<'_>) -> SqlResult<Vec<Cow<'c, Datum>>> {
     match alternatives {
-        Alternatives::Values(values) => values.iter().map(|value| value.eval(&[], cx)).collect(),
-        Alternatives::Elements(array) => Ok(match array.eval(&[], cx)?.into_owned() {
+        KeyValues::Values(values) => values.iter().map(|value| value.eval(&[], cx)).collect(),
+        KeyValues::Elements(array) => Ok(match array.eval(&[], cx)?.into_owned() {
             Datum::Array(array) => array.items.iter().cloned().map(Cow::Owned).collect(),
             _ => Vec::new(),
         }),
-        Alternatives::Subquery(n) => {
-            let few = cx.list(*n)?.few().unwrap_or_default();
+        KeyValues::Subquery(n) => {
+            let few = cx.list(*n)?.retained_values().unwrap_or_default();
             Ok(few.iter().map(Cow::Borrowed).collect())
         }
     }

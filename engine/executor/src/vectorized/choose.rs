@@ -1,17 +1,17 @@
 //! Vectorized CASE. Every branch is evaluated for all rows, and each row then selects its result. If a branch fails, even for a
 //! row that does not select it, the batch returns [`Odd`] and falls back to the row executor.
 
-use super::code::Code;
+use super::code::VectorExpr;
 use super::decimal::Decimals;
 use super::eval::{Chunk, true_at};
-use super::vector::{Seen, Values, Vector, place};
-use super::{Odd, Usual};
+use super::vector::{Values, Vector, VectorRef, place};
+use super::{RowFallback, VectorResult};
 
 pub(super) fn choose<'a>(
-    whens: &'a [(Code, Code)],
-    otherwise: &'a Code,
+    whens: &'a [(VectorExpr, VectorExpr)],
+    otherwise: &'a VectorExpr,
     chunk: &Chunk<'a>,
-) -> Usual<Vector<'a>> {
+) -> VectorResult<Vector<'a>> {
     let len = chunk.len();
     // Rows that match no condition take the ELSE branch, which is last.
     let mut taken = vec![whens.len(); len];
@@ -47,35 +47,35 @@ pub(super) fn choose<'a>(
             Values::Texts(pick(&taken, &branches, |v| if let Values::Texts(v) = v { Some(v) } else { None })?)
         }
         Values::Decimals(_) => Values::Decimals(pick_decimals(&taken, &branches)?),
-        Values::Presence => return Err(Odd),
+        Values::NullFlagOnly => return Err(RowFallback),
     };
     Ok(Vector::new(values, nulls))
 }
 
 fn pick<'v, 'a, T: Copy + 'v>(
     taken: &[usize],
-    branches: &'v [Seen<'_, 'a>],
+    branches: &'v [VectorRef<'_, 'a>],
     of: impl Fn(&'v Values<'a>) -> Option<&'v Vec<T>>,
-) -> Usual<Vec<T>> {
+) -> VectorResult<Vec<T>> {
     let branches: Vec<&Vec<T>> =
-        branches.iter().map(|branch| of(&branch.values)).collect::<Option<_>>().ok_or(Odd)?;
+        branches.iter().map(|branch| of(&branch.values)).collect::<Option<_>>().ok_or(RowFallback)?;
     Ok(taken.iter().enumerate().map(|(row, n)| branches[*n][place(branches[*n].len(), row)]).collect())
 }
 
-fn pick_decimals(taken: &[usize], branches: &[Seen<'_, '_>]) -> Usual<Decimals> {
+fn pick_decimals(taken: &[usize], branches: &[VectorRef<'_, '_>]) -> VectorResult<Decimals> {
     let branches: Vec<&Decimals> =
-        branches.iter().map(|branch| decimals(&branch.values)).collect::<Usual<_>>()?;
+        branches.iter().map(|branch| decimals(&branch.values)).collect::<VectorResult<_>>()?;
     let scale = branches.iter().map(|branch| branch.scale).max().unwrap_or(0);
     let values: Vec<Vec<i128>> =
-        branches.iter().map(|branch| branch.at_scale(scale)).collect::<Usual<_>>()?;
+        branches.iter().map(|branch| branch.at_scale(scale)).collect::<VectorResult<_>>()?;
     let rows = || taken.iter().enumerate();
     Ok(Decimals {
         values: rows().map(|(row, n)| values[*n][place(values[*n].len(), row)]).collect(),
         scale,
-        shown: rows().map(|(row, n)| branches[*n].shown(row)).collect(),
+        display_scale: rows().map(|(row, n)| branches[*n].display_scale(row)).collect(),
     })
 }
 
-fn decimals<'v>(values: &'v Values<'_>) -> Usual<&'v Decimals> {
-    if let Values::Decimals(values) = values { Ok(values) } else { Err(Odd) }
+fn decimals<'v>(values: &'v Values<'_>) -> VectorResult<&'v Decimals> {
+    if let Values::Decimals(values) = values { Ok(values) } else { Err(RowFallback) }
 }

@@ -3,7 +3,7 @@
 use sextant_values::{Comparison, SqlType};
 
 use super::pattern::Pattern;
-use super::vector::{Kind, Vector};
+use super::vector::{Vector, VectorKind};
 
 /// An arithmetic operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -17,66 +17,68 @@ pub(super) enum Operator {
 
 /// A compiled vectorized expression, whose operands have the representations that each operation expects.
 #[derive(Debug)]
-pub(super) enum Code {
+pub(super) enum VectorExpr {
     /// An input column, and the representation in which it is loaded.
-    Column(usize, Kind),
+    Column(usize, VectorKind),
     Constant(Vector<'static>),
     Text(Vec<u8>),
     /// Arithmetic on two operands of the given type, whose range the result must fit.
-    Calculate(Operator, SqlType, Box<(Code, Code)>),
-    Compare(Comparison, Box<(Code, Code)>),
+    Calculate(Operator, SqlType, Box<(VectorExpr, VectorExpr)>),
+    Compare(Comparison, Box<(VectorExpr, VectorExpr)>),
     /// Bytewise text equality. The flag is true for `<>`.
-    IsText(bool, Box<(Code, Code)>),
+    IsText(bool, Box<(VectorExpr, VectorExpr)>),
     /// LIKE. The flag is true for NOT LIKE.
-    Like(bool, Box<Code>, Pattern),
+    Like(bool, Box<VectorExpr>, Pattern),
     /// IN with a list of texts, compared bytewise. The flag is true for NOT IN.
-    InTexts(bool, Box<Code>, Vec<Vec<u8>>),
-    InInts(bool, Box<Code>, Vec<i64>),
+    InTexts(bool, Box<VectorExpr>, Vec<Vec<u8>>),
+    InInts(bool, Box<VectorExpr>, Vec<i64>),
     /// AND (`All`) and OR (`Any`).
-    All(Vec<Code>),
-    Any(Vec<Code>),
-    Not(Box<Code>),
+    All(Vec<VectorExpr>),
+    Any(Vec<VectorExpr>),
+    Not(Box<VectorExpr>),
     /// IS NULL. The flag is true for IS NOT NULL.
-    IsNull(bool, Box<Code>),
+    IsNull(bool, Box<VectorExpr>),
     /// CASE: the WHEN and THEN pairs, and the ELSE expression.
-    Case(Vec<(Code, Code)>, Box<Code>),
+    Case(Vec<(VectorExpr, VectorExpr)>, Box<VectorExpr>),
     /// A NULL constant in the given representation.
-    Null(Kind),
-    ToDecimal(Box<Code>),
-    ToFloat(Box<Code>),
+    Null(VectorKind),
+    ToDecimal(Box<VectorExpr>),
+    ToFloat(Box<VectorExpr>),
     /// Converts dates to timestamps.
-    ToTimestamp(Box<Code>),
+    ToTimestamp(Box<VectorExpr>),
     /// Extracts the year as a numeric.
-    Year(Box<Code>),
+    Year(Box<VectorExpr>),
 }
 
-impl Code {
+impl VectorExpr {
     /// Calls `f` for each column that the expression reads.
-    pub(super) fn columns(&self, f: &mut dyn FnMut(usize, Kind)) {
+    pub(super) fn columns(&self, f: &mut dyn FnMut(usize, VectorKind)) {
         match self {
-            Code::Column(n, kind) => f(*n, *kind),
-            Code::Constant(_) | Code::Text(_) | Code::Null(_) => {}
-            Code::Calculate(_, _, pair) | Code::Compare(_, pair) | Code::IsText(_, pair) => {
+            VectorExpr::Column(n, kind) => f(*n, *kind),
+            VectorExpr::Constant(_) | VectorExpr::Text(_) | VectorExpr::Null(_) => {}
+            VectorExpr::Calculate(_, _, pair)
+            | VectorExpr::Compare(_, pair)
+            | VectorExpr::IsText(_, pair) => {
                 pair.0.columns(f);
                 pair.1.columns(f);
             }
-            Code::All(parts) | Code::Any(parts) => parts.iter().for_each(|part| part.columns(f)),
-            Code::Case(whens, otherwise) => {
+            VectorExpr::All(parts) | VectorExpr::Any(parts) => parts.iter().for_each(|part| part.columns(f)),
+            VectorExpr::Case(whens, otherwise) => {
                 for (when, then) in whens {
                     when.columns(f);
                     then.columns(f);
                 }
                 otherwise.columns(f);
             }
-            Code::Like(_, of, _)
-            | Code::InTexts(_, of, _)
-            | Code::InInts(_, of, _)
-            | Code::Not(of)
-            | Code::IsNull(_, of)
-            | Code::ToDecimal(of)
-            | Code::ToFloat(of)
-            | Code::ToTimestamp(of)
-            | Code::Year(of) => of.columns(f),
+            VectorExpr::Like(_, of, _)
+            | VectorExpr::InTexts(_, of, _)
+            | VectorExpr::InInts(_, of, _)
+            | VectorExpr::Not(of)
+            | VectorExpr::IsNull(_, of)
+            | VectorExpr::ToDecimal(of)
+            | VectorExpr::ToFloat(of)
+            | VectorExpr::ToTimestamp(of)
+            | VectorExpr::Year(of) => of.columns(f),
         }
     }
 }

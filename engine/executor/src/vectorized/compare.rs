@@ -5,9 +5,9 @@ use std::cmp::Ordering;
 use sextant_values::Comparison;
 
 use super::vector::{Values, Vector, zip};
-use super::{Odd, Usual};
+use super::{RowFallback, VectorResult};
 
-pub(super) fn compare(op: Comparison, a: &Vector<'_>, b: &Vector<'_>) -> Usual<Vec<bool>> {
+pub(super) fn compare(op: Comparison, a: &Vector<'_>, b: &Vector<'_>) -> VectorResult<Vec<bool>> {
     match (&a.values, &b.values) {
         (Values::Ints(a), Values::Ints(b)) => Ok(ordered(op, a, b)),
         (Values::Bools(a), Values::Bools(b)) => Ok(ordered(op, a, b)),
@@ -19,7 +19,7 @@ pub(super) fn compare(op: Comparison, a: &Vector<'_>, b: &Vector<'_>) -> Usual<V
             let (a, b, _) = a.aligned(b)?;
             Ok(ordered(op, &a, &b))
         }
-        _ => Err(Odd),
+        _ => Err(RowFallback),
     }
 }
 
@@ -40,9 +40,9 @@ pub(super) fn order_of(a: f64, b: f64) -> Ordering {
 }
 
 /// Compares two text vectors for bytewise equality, or for inequality if `not` is set.
-pub(super) fn is_text(not: bool, a: &Vector<'_>, b: &Vector<'_>) -> Usual<Vec<bool>> {
+pub(super) fn is_text(not: bool, a: &Vector<'_>, b: &Vector<'_>) -> VectorResult<Vec<bool>> {
     match (&a.values, &b.values) {
         (Values::Texts(a), Values::Texts(b)) => Ok(zip(a, b, |a, b| (a == b) != not)),
-        _ => Err(Odd),
+        _ => Err(RowFallback),
     }
 }

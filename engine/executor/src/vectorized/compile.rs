@@ -5,12 +5,12 @@ use sextant_query::expr::{Cast, EvalCx, Expr};
 use sextant_values::operators::{ADD, Binary, DIV, MUL, REM, SUB};
 use sextant_values::{Comparison, Datum, SqlType, oids};
 
-use super::code::{Code, Operator};
-use super::held::Typed;
+use super::code::{Operator, VectorExpr};
+use super::held::PipelineColumn;
 use super::load::bare;
 use super::pattern::Pattern;
 use super::semantics::{for_equality, for_order, has_plain_null};
-use super::vector::{Kind, Values, constant};
+use super::vector::{Values, VectorKind, constant};
 
 /// The maximum expression depth. Deeper expressions run in the row executor.
 const DEPTH_MAX: usize = 50;
@@ -21,19 +21,19 @@ const LIST_MAX: usize = 16;
 #[derive(Clone, Copy)]
 pub(super) struct Compiler<'a> {
     /// The input columns: the table's, followed by those of joined rows.
-    pub(super) columns: &'a [Typed],
+    pub(super) columns: &'a [PipelineColumn],
     pub(super) eval: &'a EvalCx<'a>,
 }
 
 /// A compiled expression and its result type.
-pub(super) type Compiled = (Code, SqlType);
+pub(super) type Compiled = (VectorExpr, SqlType);
 
 impl Compiler<'_> {
     /// Returns the type of column `n`, or `None` if the column is not read.
     fn ty(&self, n: usize) -> Option<SqlType> {
         match self.columns.get(n)? {
-            Typed::Of(ty) => Some(*ty),
-            Typed::Unused => None,
+            PipelineColumn::Used(ty) => Some(*ty),
+            PipelineColumn::Unused => None,
         }
     }
 
@@ -43,29 +43,33 @@ impl Compiler<'_> {
     }
 
     /// Compiles a boolean expression.
-    pub(super) fn condition(&self, expr: &Expr) -> Option<Code> {
+    pub(super) fn condition(&self, expr: &Expr) -> Option<VectorExpr> {
         self.compile(expr).and_then(|(code, ty)| (ty.oid == oids::BOOL).then_some(code))
     }
 
     /// Compiles an expression whose result is only tested for NULL.
-    pub(super) fn presence(&self, expr: &Expr) -> Option<Code> {
+    pub(super) fn presence(&self, expr: &Expr) -> Option<VectorExpr> {
         match expr {
-            Expr::Column(n) if self.ty(*n).is_some() => Some(Code::Column(*n, Kind::Presence)),
+            Expr::Column(n) if self.ty(*n).is_some() => {
+                Some(VectorExpr::Column(*n, VectorKind::NullFlagOnly))
+            }
             _ => self.compile(expr).map(|(code, _)| code),
         }
     }
 
     fn any(&self, expr: &Expr) -> Option<Compiled> {
         match expr {
-            Expr::Column(n) => self.ty(*n).and_then(|ty| Some((Code::Column(*n, Kind::of_column(ty)?), ty))),
+            Expr::Column(n) => {
+                self.ty(*n).and_then(|ty| Some((VectorExpr::Column(*n, VectorKind::of_column(ty)?), ty)))
+            }
             Expr::Binary(f, pair) if !expr.is_stable() => self.calculation(f, pair),
             Expr::Compare(op, ty, pair) => self.comparison(*op, *ty, pair),
-            Expr::And(parts) => Some((Code::All(self.conditions(parts)?), SqlType::BOOL)),
-            Expr::Or(parts) => Some((Code::Any(self.conditions(parts)?), SqlType::BOOL)),
-            Expr::Not(of) => Some((Code::Not(self.condition(of)?.into()), SqlType::BOOL)),
+            Expr::And(parts) => Some((VectorExpr::All(self.conditions(parts)?), SqlType::BOOL)),
+            Expr::Or(parts) => Some((VectorExpr::Any(self.conditions(parts)?), SqlType::BOOL)),
+            Expr::Not(of) => Some((VectorExpr::Not(self.condition(of)?.into()), SqlType::BOOL)),
             Expr::IsNull(not, of) => match **of {
                 Expr::Column(n) if !has_plain_null(self.ty(n)?) => None,
-                _ => Some((Code::IsNull(*not, self.presence(of)?.into()), SqlType::BOOL)),
+                _ => Some((VectorExpr::IsNull(*not, self.presence(of)?.into()), SqlType::BOOL)),
             },
             Expr::In(needle, list, ty, not) => self.members(needle, list, *ty, *not),
             Expr::Case(whens, otherwise) => self.case(whens, otherwise),
@@ -74,11 +78,11 @@ impl Compiler<'_> {
                 ("~~", [text, pattern]) if call.types.iter().all(|ty| is_unpadded(*ty)) => {
                     let (text, ty) = self.any(text)?;
                     let pattern = Pattern::new(self.fixed(pattern)?.as_str()?);
-                    is_unpadded(ty).then(|| (Code::Like(false, text.into(), pattern), SqlType::BOOL))
+                    is_unpadded(ty).then(|| (VectorExpr::Like(false, text.into(), pattern), SqlType::BOOL))
                 }
                 ("extract", [part, of]) if self.fixed(part)?.as_str() == Some("year") => {
                     let (of, ty) = self.any(of)?;
-                    (ty.oid == oids::DATE).then(|| (Code::Year(of.into()), SqlType::NUMERIC))
+                    (ty.oid == oids::DATE).then(|| (VectorExpr::Year(of.into()), SqlType::NUMERIC))
                 }
                 _ => None,
             },
@@ -97,12 +101,12 @@ impl Compiler<'_> {
 
     fn constant(&self, expr: &Expr) -> Option<Compiled> {
         match self.fixed(expr)? {
-            Datum::Text(text) => Some((Code::Text(text.as_bytes().to_vec()), SqlType::TEXT)),
-            other => constant(&other).map(|(_, ty, vector)| (Code::Constant(vector), ty)),
+            Datum::Text(text) => Some((VectorExpr::Text(text.as_bytes().to_vec()), SqlType::TEXT)),
+            other => constant(&other).map(|(_, ty, vector)| (VectorExpr::Constant(vector), ty)),
         }
     }
 
-    fn conditions(&self, parts: &[Expr]) -> Option<Vec<Code>> {
+    fn conditions(&self, parts: &[Expr]) -> Option<Vec<VectorExpr>> {
         parts.iter().map(|part| self.condition(part)).collect()
     }
 
@@ -122,7 +126,7 @@ impl Compiler<'_> {
             _ => false,
         };
         (ty.oid == other.oid && is_known)
-            .then(|| (Code::Calculate(operator, ty.plain(), Box::new((a, b))), ty.plain()))
+            .then(|| (VectorExpr::Calculate(operator, ty.plain(), Box::new((a, b))), ty.plain()))
     }
 
     fn comparison(&self, op: Comparison, ty: SqlType, pair: &(Expr, Expr)) -> Option<Compiled> {
@@ -134,18 +138,18 @@ impl Compiler<'_> {
                 _ => return None,
             };
             let pair = (self.text(&pair.0, ty)?, self.text(&pair.1, ty)?);
-            return Some((Code::IsText(not, pair.into()), SqlType::BOOL));
+            return Some((VectorExpr::IsText(not, pair.into()), SqlType::BOOL));
         }
         let ((a, left), (b, right)) = (self.any(&pair.0)?, self.any(&pair.1)?);
         let kind = for_order(ty)?;
         let is_int = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
         let fits = left.oid == right.oid || (is_int(left) && is_int(right));
-        (fits && Kind::of(left) == Some(kind) && Kind::of(right) == Some(kind))
-            .then(|| (Code::Compare(op, Box::new((a, b))), SqlType::BOOL))
+        (fits && VectorKind::of(left) == Some(kind) && VectorKind::of(right) == Some(kind))
+            .then(|| (VectorExpr::Compare(op, Box::new((a, b))), SqlType::BOOL))
     }
 
     /// Compiles one side of an equality that compares values as type `ty`.
-    pub(super) fn key(&self, expr: &Expr, ty: SqlType) -> Option<Code> {
+    pub(super) fn key(&self, expr: &Expr, ty: SqlType) -> Option<VectorExpr> {
         if is_text(ty) {
             return self.text(expr, ty);
         }
@@ -154,11 +158,11 @@ impl Compiler<'_> {
     }
 
     /// Compiles a text operand of an equality that compares values as type `ty`.
-    fn text(&self, expr: &Expr, ty: SqlType) -> Option<Code> {
+    fn text(&self, expr: &Expr, ty: SqlType) -> Option<VectorExpr> {
         for_equality(ty)?;
         let padded = ty.oid == oids::BPCHAR;
         if let Some(Datum::Text(text)) = self.fixed(expr) {
-            return Some(Code::Text(bare(&text, padded).to_vec()));
+            return Some(VectorExpr::Text(bare(&text, padded).to_vec()));
         }
         let (code, of) = self.any(expr)?;
         (is_text(of) && (of.oid == oids::BPCHAR) == padded).then_some(code)
@@ -177,18 +181,18 @@ impl Compiler<'_> {
             let needle = self.text(needle, ty)?;
             let bytes = |item: &Datum| Some(bare(item.as_str()?, ty.oid == oids::BPCHAR).to_vec());
             let items = items.iter().map(bytes).collect::<Option<Vec<_>>>()?;
-            return Some((Code::InTexts(not, needle.into(), items), SqlType::BOOL));
+            return Some((VectorExpr::InTexts(not, needle.into(), items), SqlType::BOOL));
         }
         let (code, of) = self.any(needle)?;
         let int = |item: &Datum| match constant(item)? {
-            (Kind::Int, _, vector) => match vector.values {
+            (VectorKind::Int, _, vector) => match vector.values {
                 Values::Ints(values) => values.first().copied(),
                 _ => None,
             },
             _ => None,
         };
         let items = items.iter().map(int).collect::<Option<Vec<_>>>()?;
-        are_ints(of, ty).then(|| (Code::InInts(not, code.into(), items), SqlType::BOOL))
+        are_ints(of, ty).then(|| (VectorExpr::InInts(not, code.into(), items), SqlType::BOOL))
     }
 
     fn case(&self, whens: &[(Expr, Expr)], otherwise: &Expr) -> Option<Compiled> {
@@ -197,7 +201,7 @@ impl Compiler<'_> {
         let (_, ty) = self.any(first)?;
         let branch = |expr: &Expr| {
             if is_null(expr) {
-                return Kind::of(ty).map(Code::Null);
+                return VectorKind::of(ty).map(VectorExpr::Null);
             }
             let (code, of) = self.any(expr)?;
             // Branches of type char(n) may differ in length, so their padding could not be restored.
@@ -205,14 +209,14 @@ impl Compiler<'_> {
         };
         let whens = whens.iter().map(|(when, then)| Some((self.condition(when)?, branch(then)?)));
         let whens = whens.collect::<Option<Vec<_>>>()?;
-        Some((Code::Case(whens, branch(otherwise)?.into()), ty.plain()))
+        Some((VectorExpr::Case(whens, branch(otherwise)?.into()), ty.plain()))
     }
 
     fn cast(&self, cast: &Cast) -> Option<Compiled> {
         let (code, from) = self.any(&cast.expr)?;
         // A text constant does not carry its type, so the compiled code may represent a type whose cast rules differ from text's.
         let is_as_bound = from.oid == cast.from.oid || (is_unpadded(from) && is_unpadded(cast.from));
-        if !is_as_bound || cast.of.is_some() || cast.to.typmod >= 0 {
+        if !is_as_bound || cast.enum_type.is_some() || cast.to.typmod >= 0 {
             return None;
         }
         let is_int = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
@@ -220,9 +224,9 @@ impl Compiler<'_> {
             // Keep the source type, so that char(n) retains its padded length.
             (a, b) if a == b => return Some((code, from)),
             (oids::INT2, oids::INT4 | oids::INT8) | (oids::INT4, oids::INT8) => code,
-            (_, oids::NUMERIC) if is_int(from) => Code::ToDecimal(code.into()),
-            (_, oids::FLOAT8) if is_int(from) => Code::ToFloat(code.into()),
-            (oids::DATE, oids::TIMESTAMP) => Code::ToTimestamp(code.into()),
+            (_, oids::NUMERIC) if is_int(from) => VectorExpr::ToDecimal(code.into()),
+            (_, oids::FLOAT8) if is_int(from) => VectorExpr::ToFloat(code.into()),
+            (oids::DATE, oids::TIMESTAMP) => VectorExpr::ToTimestamp(code.into()),
             // This cast removes the padding of char(n), which vectors do not hold anyway.
             (oids::TEXT | oids::VARCHAR | oids::BPCHAR, oids::TEXT | oids::VARCHAR) => code,
             _ => return None,
@@ -233,7 +237,7 @@ impl Compiler<'_> {
 
 /// Whether values of type `of`, compared as `ty`, are equal exactly if their integers are.
 fn are_ints(of: SqlType, ty: SqlType) -> bool {
-    Kind::of(of) == Some(Kind::Int) && for_equality(ty) == Some(Kind::Int)
+    VectorKind::of(of) == Some(VectorKind::Int) && for_equality(ty) == Some(VectorKind::Int)
 }
 
 fn is_unpadded(ty: SqlType) -> bool {

@@ -4,7 +4,7 @@
 use sextant_values::Numeric;
 
 use super::vector::{numeric_of, place, zip};
-use super::{Odd, Usual};
+use super::{RowFallback, VectorResult};
 
 /// All powers of ten that fit in an `i128`.
 pub(super) const POWERS: [i128; 39] = {
@@ -29,18 +29,18 @@ pub(crate) struct Decimals {
     pub(super) values: Vec<i128>,
     pub(super) scale: u32,
     /// The display scale of each value, or a single entry if all are the same.
-    pub(super) shown: Vec<u16>,
+    pub(super) display_scale: Vec<u16>,
 }
 
 /// Parses a stored numeric into its unscaled value, scale and display scale.
 #[inline]
-fn read(bytes: &[u8]) -> Usual<(i128, u32, u16)> {
-    let Some((head, groups)) = bytes.split_first_chunk::<HEAD>() else { return Err(Odd) };
+fn read(bytes: &[u8]) -> VectorResult<(i128, u32, u16)> {
+    let Some((head, groups)) = bytes.split_first_chunk::<HEAD>() else { return Err(RowFallback) };
     let word = |at: usize| u16::from_be_bytes([head[at], head[at + 1]]);
     let (count, weight, sign, shown) = (usize::from(word(0)), word(2) as i16, word(4), word(6));
     // Infinity and NaN have other sign words, so they fall back to the row executor.
     if count > GROUPS_MAX || groups.len() != 2 * count || sign & !NEGATIVE != 0 {
-        return Err(Odd);
+        return Err(RowFallback);
     }
     let digits = groups.chunks_exact(2).map(|group| u16::from_be_bytes([group[0], group[1]]));
     let magnitude = if count <= 4 {
@@ -61,9 +61,9 @@ fn read(bytes: &[u8]) -> Usual<(i128, u32, u16)> {
 
 /// Returns `n * 10^digits`, or [`Odd`] on overflow.
 #[inline]
-fn scaled(n: i128, digits: u32) -> Usual<i128> {
-    let power = *POWERS.get(digits as usize).ok_or(Odd)?;
-    product(n, power).ok_or(Odd)
+fn scaled(n: i128, digits: u32) -> VectorResult<i128> {
+    let power = *POWERS.get(digits as usize).ok_or(RowFallback)?;
+    product(n, power).ok_or(RowFallback)
 }
 
 /// Multiplies with an overflow check, which is skipped in the common case that both factors fit in 64 bits.
@@ -79,12 +79,12 @@ impl Decimals {
     /// Creates a one-element vector. Returns `None` for NaN, infinity or a number with too many digits.
     pub(super) fn of(n: &Numeric) -> Option<Decimals> {
         let (unscaled, scale) = n.small_parts().filter(|(_, scale)| (*scale as usize) < POWERS.len())?;
-        Some(Decimals { values: vec![unscaled.into()], scale, shown: vec![scale as u16] })
+        Some(Decimals { values: vec![unscaled.into()], scale, display_scale: vec![scale as u16] })
     }
 
     /// Appends a numeric in its stored encoding.
     #[inline]
-    pub(super) fn push(&mut self, bytes: &[u8]) -> Usual<()> {
+    pub(super) fn push(&mut self, bytes: &[u8]) -> VectorResult<()> {
         let (value, scale, shown) = read(bytes)?;
         let value = if scale == self.scale { value } else { self.fit(value, scale)? };
         self.values.push(value);
@@ -94,7 +94,7 @@ impl Decimals {
 
     /// Appends a placeholder value for NULL.
     pub(super) fn push_null(&mut self) {
-        let shown = self.shown.last().copied().unwrap_or(0);
+        let shown = self.display_scale.last().copied().unwrap_or(0);
         self.values.push(0);
         self.show(shown);
     }
@@ -103,22 +103,22 @@ impl Decimals {
     #[inline]
     fn show(&mut self, shown: u16) {
         let before = self.values.len() - 1;
-        match &self.shown[..] {
-            [] => self.shown.push(shown),
+        match &self.display_scale[..] {
+            [] => self.display_scale.push(shown),
             [all] if *all == shown => {}
             // All earlier values shared one display scale, so expand it to one entry per value.
             [all] if before > 1 => {
                 let all = *all;
-                self.shown.resize(before, all);
-                self.shown.push(shown);
+                self.display_scale.resize(before, all);
+                self.display_scale.push(shown);
             }
-            _ => self.shown.push(shown),
+            _ => self.display_scale.push(shown),
         }
     }
 
     /// Rescales a new value to the vector's scale, or the vector to the value's scale if that is larger.
     #[cold]
-    fn fit(&mut self, value: i128, scale: u32) -> Usual<i128> {
+    fn fit(&mut self, value: i128, scale: u32) -> VectorResult<i128> {
         if scale < self.scale {
             return scaled(value, self.scale - scale);
         }
@@ -129,16 +129,16 @@ impl Decimals {
 
     /// Returns the display scale of row `n`.
     #[inline]
-    pub(super) fn shown(&self, n: usize) -> u16 {
-        self.shown.get(place(self.shown.len(), n)).copied().unwrap_or(0)
+    pub(super) fn display_scale(&self, n: usize) -> u16 {
+        self.display_scale.get(place(self.display_scale.len(), n)).copied().unwrap_or(0)
     }
 
     pub(super) fn numeric(&self, n: usize) -> Numeric {
-        numeric_of(self.values[place(self.values.len(), n)], self.scale, self.shown(n).into())
+        numeric_of(self.values[place(self.values.len(), n)], self.scale, self.display_scale(n).into())
     }
 
     /// Returns the unscaled values at a scale that is at least the current one.
-    pub(super) fn at_scale(&self, scale: u32) -> Usual<Vec<i128>> {
+    pub(super) fn at_scale(&self, scale: u32) -> VectorResult<Vec<i128>> {
         match scale - self.scale {
             0 => Ok(self.values.clone()),
             more => self.values.iter().map(|n| scaled(*n, more)).collect(),
@@ -146,37 +146,43 @@ impl Decimals {
     }
 
     /// Returns the unscaled values of both vectors at their common scale, and that scale.
-    pub(super) fn aligned(&self, other: &Decimals) -> Usual<(Vec<i128>, Vec<i128>, u32)> {
+    pub(super) fn aligned(&self, other: &Decimals) -> VectorResult<(Vec<i128>, Vec<i128>, u32)> {
         let scale = self.scale.max(other.scale);
         Ok((self.at_scale(scale)?, other.at_scale(scale)?, scale))
     }
 
     /// Adds two vectors element by element, or subtracts them if `subtract` is set.
-    pub(super) fn sum(&self, other: &Decimals, subtract: bool) -> Usual<Decimals> {
+    pub(super) fn sum(&self, other: &Decimals, subtract: bool) -> VectorResult<Decimals> {
         let (a, b, scale) = self.aligned(other)?;
         let values = match subtract {
             false => zip(&a, &b, i128::checked_add),
             true => zip(&a, &b, i128::checked_sub),
         };
-        let values = values.into_iter().collect::<Option<_>>().ok_or(Odd)?;
-        Ok(Decimals { values, scale, shown: zip(&self.shown, &other.shown, u16::max) })
+        let values = values.into_iter().collect::<Option<_>>().ok_or(RowFallback)?;
+        Ok(Decimals {
+            values,
+            scale,
+            display_scale: zip(&self.display_scale, &other.display_scale, u16::max),
+        })
     }
 
     /// Multiplies two vectors element by element.
-    pub(super) fn times(&self, other: &Decimals) -> Usual<Decimals> {
-        let values =
-            zip(&self.values, &other.values, product).into_iter().collect::<Option<_>>().ok_or(Odd)?;
-        let shown = zip(&self.shown, &other.shown, |a, b| a.saturating_add(b));
+    pub(super) fn times(&self, other: &Decimals) -> VectorResult<Decimals> {
+        let values = zip(&self.values, &other.values, product)
+            .into_iter()
+            .collect::<Option<_>>()
+            .ok_or(RowFallback)?;
+        let shown = zip(&self.display_scale, &other.display_scale, |a, b| a.saturating_add(b));
         // PostgreSQL rounds products with a larger display scale.
         if shown.iter().any(|shown| *shown > 1000) {
-            return Err(Odd);
+            return Err(RowFallback);
         }
-        Ok(Decimals { values, scale: self.scale + other.scale, shown })
+        Ok(Decimals { values, scale: self.scale + other.scale, display_scale: shown })
     }
 
     /// Divides two vectors element by element, with the result scale that PostgreSQL chooses. Division by zero is ignored in rows
     /// where either operand is NULL.
-    pub(super) fn over(&self, other: &Decimals, is_null: impl Fn(usize) -> bool) -> Usual<Decimals> {
+    pub(super) fn over(&self, other: &Decimals, is_null: impl Fn(usize) -> bool) -> VectorResult<Decimals> {
         let of = |decimals: &Decimals, n| decimals.values[place(decimals.values.len(), n)];
         let len = match (self.values.len(), other.values.len()) {
             (1, len) | (len, _) => len,
@@ -186,12 +192,12 @@ impl Decimals {
             let (a, b) = (of(self, n), of(other, n));
             if b == 0 {
                 if !is_null(n) {
-                    return Err(Odd);
+                    return Err(RowFallback);
                 }
                 quotients.push((0, 0));
                 continue;
             }
-            let shown = self.shown(n).max(other.shown(n));
+            let shown = self.display_scale(n).max(other.display_scale(n));
             let scale = quotient_scale((a, self.scale), (b, other.scale), shown.into())?;
             let (a, b) = match (scale + other.scale).checked_sub(self.scale) {
                 Some(more) => (scaled(a, more)?, b),
@@ -206,7 +212,7 @@ impl Decimals {
         if shown.windows(2).all(|pair| pair[0] == pair[1]) {
             shown.truncate(1);
         }
-        Ok(Decimals { values: values.collect::<Usual<_>>()?, scale, shown })
+        Ok(Decimals { values: values.collect::<VectorResult<_>>()?, scale, display_scale: shown })
     }
 }
 
@@ -214,21 +220,21 @@ impl Decimals {
 const SIGNIFICANT: i64 = 16;
 
 /// Returns the scale of a quotient, following PostgreSQL's `select_div_scale`, which counts in groups of four digits.
-fn quotient_scale(a: (i128, u32), b: (i128, u32), shown: u32) -> Usual<u32> {
+fn quotient_scale(a: (i128, u32), b: (i128, u32), shown: u32) -> VectorResult<u32> {
     let ((weight, first), (other, divisor)) = (leading(a)?, leading(b)?);
     let weight = weight - other - i64::from(first <= divisor);
     Ok((SIGNIFICANT - 4 * weight).max(shown.into()).clamp(0, 1000) as u32)
 }
 
 /// Returns the weight and value of a number's first group of four digits.
-fn leading((n, scale): (i128, u32)) -> Usual<(i64, u128)> {
+fn leading((n, scale): (i128, u32)) -> VectorResult<(i64, u128)> {
     let n = n.unsigned_abs();
     if n == 0 {
         return Ok((0, 0));
     }
     let weight = (i64::from(n.ilog10()) - i64::from(scale)).div_euclid(4);
     let behind = 4 * weight + i64::from(scale);
-    let power = POWERS.get(behind.unsigned_abs() as usize).ok_or(Odd)?.unsigned_abs();
+    let power = POWERS.get(behind.unsigned_abs() as usize).ok_or(RowFallback)?.unsigned_abs();
     Ok((weight, if behind >= 0 { n / power } else { n * power }))
 }
 

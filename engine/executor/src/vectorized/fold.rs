@@ -1,19 +1,19 @@
 //! Vectorized aggregation over a pipeline. Rows are loaded from their pages into vectors and then accumulated into their groups.
 
-use sextant_query::aggregates::Part;
+use sextant_query::aggregates::PartialAggregate;
 use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::plan::Aggregation;
 use sextant_tables::spill::Budget;
 use sextant_tables::table::RowBatch;
 use sextant_values::{Datum, SqlType};
 
-use super::code::Code;
+use super::code::VectorExpr;
 use super::compile::Compiler;
 use super::groups::Groups;
 use super::pipeline::Pipeline;
 use super::semantics::for_equality;
-use super::totals::{Call, Grouped, Total};
-use super::{ROWS, Usual};
+use super::totals::{Accumulator, Call, Grouped};
+use super::{ROWS, VectorResult};
 
 /// Vectorization is abandoned once more than `ODD_MAX` batches, and more than one in `ODD_SHARE`, have fallen back to the row
 /// executor.
@@ -23,18 +23,18 @@ const ODD_SHARE: u32 = 8;
 const STATE: usize = 128;
 
 /// A compiled vectorized aggregation: its input pipeline, grouping keys and aggregate calls.
-pub(crate) struct Program {
+pub(crate) struct VectorAggregation {
     pub(super) pipeline: Pipeline,
-    keys: Vec<(Code, SqlType)>,
+    keys: Vec<(VectorExpr, SqlType)>,
     calls: Vec<Call>,
     /// The initial, empty accumulators of the calls.
-    totals: Vec<Total>,
+    totals: Vec<Accumulator>,
 }
 
 /// The groups and accumulators of one worker.
-pub(crate) struct Folding {
+pub(crate) struct PartialAggregation {
     groups: Groups,
-    totals: Vec<Total>,
+    totals: Vec<Accumulator>,
     budget: Budget,
     batches: u32,
     odd: u32,
@@ -42,19 +42,19 @@ pub(crate) struct Folding {
 
 /// How aggregation continues after a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Next {
+pub(crate) enum BatchOutcome {
     /// All rows of the batch were aggregated.
     Taken,
     /// The remaining rows of this batch must go through the row executor.
-    ByRows,
+    FallBackForBatch,
     /// All further rows must go through the row executor, because memory is full or vectorization cannot usefully continue.
-    End,
+    FallBackForAll,
 }
 
 /// The keys of a group, and the partial result of each aggregate call.
-pub(crate) type Folded = (Vec<Datum>, Vec<Option<Part>>);
+pub(crate) type PartialGroup = (Vec<Datum>, Vec<Option<PartialAggregate>>);
 
-impl Program {
+impl VectorAggregation {
     /// Compiles an aggregation whose input columns are the expressions `given` over the pipeline's columns. Returns `None` if it
     /// cannot be vectorized.
     pub(crate) fn new(
@@ -62,7 +62,7 @@ impl Program {
         given: &[Expr],
         plan: &Aggregation,
         eval: &EvalCx<'_>,
-    ) -> Option<Program> {
+    ) -> Option<VectorAggregation> {
         let compiler = Compiler { columns: pipeline.columns(), eval };
         let keys = plan.keys.iter().map(|(key, ty)| {
             let mut key = key.clone();
@@ -78,7 +78,7 @@ impl Program {
             Call::new(&call, &compiler)
         });
         let (calls, totals) = calls.collect::<Option<Vec<_>>>()?.into_iter().unzip();
-        Some(Program { pipeline, keys, calls, totals })
+        Some(VectorAggregation { pipeline, keys, calls, totals })
     }
 
     pub(crate) fn pipeline(&mut self) -> &mut Pipeline {
@@ -91,26 +91,31 @@ impl Program {
 
     /// Whether the result depends on the order of the input rows.
     pub(crate) fn is_ordered(&self) -> bool {
-        self.totals.iter().any(Total::is_ordered)
+        self.totals.iter().any(Accumulator::is_ordered)
     }
 
     /// Returns the keys and partial results of a worker's groups. Some groups may have aggregated no rows.
-    pub(crate) fn folded(&self, folding: Folding) -> impl Iterator<Item = Folded> {
-        let Folding { groups, totals, .. } = folding;
+    pub(crate) fn partial_groups(&self, folding: PartialAggregation) -> impl Iterator<Item = PartialGroup> {
+        let PartialAggregation { groups, totals, .. } = folding;
         groups.into_values().into_iter().enumerate().map(move |(n, keys)| {
             (keys, self.calls.iter().zip(&totals).map(|(call, total)| total.part(call, n)).collect())
         })
     }
 }
 
-impl Folding {
-    pub(crate) fn new(program: &Program, budget: Budget) -> Folding {
+impl PartialAggregation {
+    pub(crate) fn new(program: &VectorAggregation, budget: Budget) -> PartialAggregation {
         let groups = Groups::new(!program.keys.is_empty());
-        Folding { groups, totals: program.totals.clone(), budget, batches: 0, odd: 0 }
+        PartialAggregation { groups, totals: program.totals.clone(), budget, batches: 0, odd: 0 }
     }
 
     /// Aggregates the rows of a batch from position `taken` on, and advances `taken`.
-    pub(crate) fn take(&mut self, program: &Program, batch: &RowBatch, taken: &mut usize) -> Next {
+    pub(crate) fn take(
+        &mut self,
+        program: &VectorAggregation,
+        batch: &RowBatch,
+        taken: &mut usize,
+    ) -> BatchOutcome {
         while *taken < batch.len() {
             self.batches += 1;
             let end = batch.len().min(*taken + ROWS);
@@ -120,14 +125,14 @@ impl Folding {
                 // order-sensitive aggregate, or if the row executor needs the join build rows that the pipeline holds.
                 let is_vain = self.odd > ODD_MAX && self.odd > self.batches / ODD_SHARE;
                 let is_whole = is_vain || program.is_ordered() || program.pipeline.has_right_rows();
-                return if is_whole { Next::End } else { Next::ByRows };
+                return if is_whole { BatchOutcome::FallBackForAll } else { BatchOutcome::FallBackForBatch };
             }
             *taken = end;
             if self.is_full() {
-                return Next::End;
+                return BatchOutcome::FallBackForAll;
             }
         }
-        Next::Taken
+        BatchOutcome::Taken
     }
 
     fn is_full(&mut self) -> bool {
@@ -138,7 +143,7 @@ impl Folding {
     }
 
     /// Aggregates one chunk of rows. On fallback, none of its rows has been added.
-    fn take_some(&mut self, program: &Program, batch: &RowBatch, from: usize) -> Usual<()> {
+    fn take_some(&mut self, program: &VectorAggregation, batch: &RowBatch, from: usize) -> VectorResult<()> {
         #[cfg(feature = "testing")]
         super::counters::VECTORIZED.set(super::counters::VECTORIZED.get() + 1);
         let mut chunk = program.pipeline.chunk(batch, from)?;
@@ -149,7 +154,8 @@ impl Folding {
         for code in keys.chain(program.calls.iter().flat_map(Call::codes)) {
             chunk.load(code)?;
         }
-        let mut given = program.calls.iter().map(|call| call.given(&chunk)).collect::<Usual<Vec<_>>>()?;
+        let mut given =
+            program.calls.iter().map(|call| call.given(&chunk)).collect::<VectorResult<Vec<_>>>()?;
         for (total, given) in self.totals.iter_mut().zip(&mut given) {
             total.prepare(given, chunk.len())?;
         }

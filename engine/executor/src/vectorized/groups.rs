@@ -5,10 +5,10 @@ use std::collections::HashMap;
 use foldhash::fast::RandomState;
 use sextant_values::{Datum, SqlType};
 
-use super::Usual;
-use super::code::Code;
+use super::VectorResult;
+use super::code::VectorExpr;
 use super::eval::Chunk;
-use super::vector::{Seen, Values, Vector, place};
+use super::vector::{Values, Vector, VectorRef, place};
 
 /// The memory overhead of a group's hash table entry, in bytes.
 const ENTRY: usize = 48;
@@ -58,9 +58,13 @@ impl Groups {
 
     /// Returns the group index of each row, or an empty vector if there are no keys. Newly created groups remain even if the chunk
     /// later falls back to the row executor.
-    pub(super) fn find<'a>(&mut self, keys: &'a [(Code, SqlType)], chunk: &Chunk<'a>) -> Usual<Vec<u32>> {
-        let vectors: Vec<Seen<'_, 'a>> =
-            keys.iter().map(|(code, _)| code.eval(chunk)).collect::<Usual<_>>()?;
+    pub(super) fn find<'a>(
+        &mut self,
+        keys: &'a [(VectorExpr, SqlType)],
+        chunk: &Chunk<'a>,
+    ) -> VectorResult<Vec<u32>> {
+        let vectors: Vec<VectorRef<'_, 'a>> =
+            keys.iter().map(|(code, _)| code.eval(chunk)).collect::<VectorResult<_>>()?;
         match &vectors[..] {
             [] => Ok(Vec::new()),
             [one] => match &one.values {
@@ -71,7 +75,13 @@ impl Groups {
         }
     }
 
-    fn by_int(&mut self, vector: &Vector<'_>, values: &[i64], ty: SqlType, len: usize) -> Usual<Vec<u32>> {
+    fn by_int(
+        &mut self,
+        vector: &Vector<'_>,
+        values: &[i64],
+        ty: SqlType,
+        len: usize,
+    ) -> VectorResult<Vec<u32>> {
         let mut groups = Vec::with_capacity(len);
         // Consecutive rows often have the same key.
         let mut last = None;
@@ -106,10 +116,10 @@ impl Groups {
 
     fn by_bytes(
         &mut self,
-        vectors: &[Seen<'_, '_>],
-        keys: &[(Code, SqlType)],
+        vectors: &[VectorRef<'_, '_>],
+        keys: &[(VectorExpr, SqlType)],
         len: usize,
-    ) -> Usual<Vec<u32>> {
+    ) -> VectorResult<Vec<u32>> {
         let mut groups = Vec::with_capacity(len);
         let mut scratch = std::mem::take(&mut self.scratch);
         for n in 0..len {
@@ -119,7 +129,7 @@ impl Groups {
                 Some(group) => *group,
                 None => {
                     let values = vectors.iter().zip(keys).map(|(vector, (_, ty))| vector.datum(n, *ty));
-                    let group = self.add(values.collect::<Usual<_>>()?, scratch.len());
+                    let group = self.add(values.collect::<VectorResult<_>>()?, scratch.len());
                     self.by_bytes.insert(scratch.as_slice().into(), group);
                     group
                 }
@@ -171,6 +181,6 @@ pub(super) fn put_key(vector: &Vector<'_>, n: usize, out: &mut Vec<u8>) {
             out.extend_from_slice(&number.to_le_bytes());
             out.extend_from_slice(&scale.to_le_bytes());
         }
-        Values::Presence => {}
+        Values::NullFlagOnly => {}
     }
 }

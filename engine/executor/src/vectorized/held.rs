@@ -13,8 +13,8 @@ use sextant_values::{Datum, SqlType, encode_binary};
 
 use super::decimal::Decimals;
 use super::load::bare;
-use super::vector::{Kind, Values, Vector, constant};
-use super::{Odd, Usual};
+use super::vector::{Values, Vector, VectorKind, constant};
+use super::{RowFallback, VectorResult};
 
 /// The row index that means "no row".
 pub(super) const NONE: u32 = u32::MAX;
@@ -23,16 +23,16 @@ const ROW: usize = 8 + 4 + 12;
 
 /// The type of a pipeline column, if the column is used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Typed {
+pub(crate) enum PipelineColumn {
     /// The column is never read, and is NULL in all rows.
     Unused,
-    Of(SqlType),
+    Used(SqlType),
 }
 
 /// The values of one column for all right rows.
 struct Column {
     ty: SqlType,
-    kind: Kind,
+    kind: VectorKind,
     values: Values<'static>,
     /// The NULL flags. Empty while no value is NULL.
     nulls: Vec<bool>,
@@ -43,7 +43,7 @@ struct Column {
 
 /// A columnar hash table of a join's right rows.
 #[derive(Default)]
-pub(crate) struct Held {
+pub(crate) struct ColumnarJoinTable {
     /// The stored columns, with `None` for unused ones.
     columns: Vec<Option<Column>>,
     len: usize,
@@ -73,35 +73,35 @@ impl Key<'_> {
 
 impl Column {
     fn new(ty: SqlType) -> Option<Column> {
-        let kind = Kind::of_column(ty)?;
+        let kind = VectorKind::of_column(ty)?;
         let values = match kind {
-            Kind::Int => Values::Ints(Vec::new()),
-            Kind::Float => Values::Floats(Vec::new()),
-            Kind::Bool => Values::Bools(Vec::new()),
-            Kind::Decimal => Values::Decimals(Decimals::default()),
-            Kind::Text | Kind::Presence => Values::Presence,
+            VectorKind::Int => Values::Ints(Vec::new()),
+            VectorKind::Float => Values::Floats(Vec::new()),
+            VectorKind::Bool => Values::Bools(Vec::new()),
+            VectorKind::Decimal => Values::Decimals(Decimals::default()),
+            VectorKind::Text | VectorKind::NullFlagOnly => Values::NullFlagOnly,
         };
         Some(Column { ty, kind, values, nulls: Vec::new(), texts: Vec::new(), ends: Vec::new() })
     }
 
     /// Appends the value of row `n`.
-    fn push(&mut self, n: usize, value: &Datum) -> Usual<()> {
+    fn push(&mut self, n: usize, value: &Datum) -> VectorResult<()> {
         let is_null = value.is_null();
         match &mut self.values {
             Values::Ints(values) => values.push(match constant(value) {
                 Some((_, _, Vector { values: Values::Ints(one), .. })) => one[0],
                 _ if is_null => 0,
-                _ => return Err(Odd),
+                _ => return Err(RowFallback),
             }),
             Values::Floats(values) => values.push(match value {
                 Datum::Float8(f) => *f,
                 _ if is_null => 0.0,
-                _ => return Err(Odd),
+                _ => return Err(RowFallback),
             }),
             Values::Bools(values) => values.push(match value {
                 Datum::Bool(b) => *b,
                 _ if is_null => false,
-                _ => return Err(Odd),
+                _ => return Err(RowFallback),
             }),
             Values::Decimals(values) if is_null => values.push_null(),
             Values::Decimals(values) => {
@@ -109,13 +109,13 @@ impl Column {
                 encode_binary(value, SqlType::NUMERIC, &mut bytes);
                 values.push(&bytes)?;
             }
-            Values::Texts(_) | Values::Presence => {
+            Values::Texts(_) | Values::NullFlagOnly => {
                 match value {
                     Datum::Text(text) => self.texts.extend_from_slice(bare(text, self.ty.is_loose_string())),
                     _ if is_null => {}
-                    _ => return Err(Odd),
+                    _ => return Err(RowFallback),
                 }
-                self.ends.push(u32::try_from(self.texts.len()).map_err(|_| Odd)?);
+                self.ends.push(u32::try_from(self.texts.len()).map_err(|_| RowFallback)?);
             }
         }
         if is_null || !self.nulls.is_empty() {
@@ -133,11 +133,11 @@ impl Column {
             Values::Bools(values) => values.truncate(len),
             Values::Decimals(values) => {
                 values.values.truncate(len);
-                if values.shown.len() > 1 {
-                    values.shown.truncate(len.max(1));
+                if values.display_scale.len() > 1 {
+                    values.display_scale.truncate(len.max(1));
                 }
             }
-            Values::Texts(_) | Values::Presence => {
+            Values::Texts(_) | Values::NullFlagOnly => {
                 self.ends.truncate(len);
                 self.texts.truncate(self.ends.last().map_or(0, |end| *end as usize));
             }
@@ -166,9 +166,13 @@ impl Column {
             Values::Decimals(values) => Values::Decimals(Decimals {
                 values: some(&values.values, rows),
                 scale: values.scale,
-                shown: if values.shown.len() == 1 { values.shown.clone() } else { some(&values.shown, rows) },
+                display_scale: if values.display_scale.len() == 1 {
+                    values.display_scale.clone()
+                } else {
+                    some(&values.display_scale, rows)
+                },
             }),
-            Values::Texts(_) | Values::Presence => Values::Texts(
+            Values::Texts(_) | Values::NullFlagOnly => Values::Texts(
                 rows.iter()
                     .map(|row| if *row == NONE { &[][..] } else { self.text(*row as usize) })
                     .collect(),
@@ -181,23 +185,23 @@ impl Column {
         Vector::new(values, if nulls.contains(&true) { nulls } else { Vec::new() })
     }
 
-    fn datum(&self, n: usize) -> Usual<Datum> {
+    fn datum(&self, n: usize) -> VectorResult<Datum> {
         match self.kind {
             _ if self.is_null(n) => Ok(Datum::Null),
-            Kind::Text => Vector::new(Values::Texts(vec![self.text(n)]), Vec::new()).datum(0, self.ty),
+            VectorKind::Text => Vector::new(Values::Texts(vec![self.text(n)]), Vec::new()).datum(0, self.ty),
             _ => self.gather(&[n as u32]).datum(0, self.ty),
         }
     }
 }
 
-impl Held {
+impl ColumnarJoinTable {
     /// Creates an empty table with these columns. Returns `None` if a column's type cannot be vectorized.
-    pub(super) fn new(types: &[Typed]) -> Option<Held> {
+    pub(super) fn new(types: &[PipelineColumn]) -> Option<ColumnarJoinTable> {
         let columns = types.iter().map(|typed| match typed {
-            Typed::Unused => Some(None),
-            Typed::Of(ty) => Column::new(*ty).map(Some),
+            PipelineColumn::Unused => Some(None),
+            PipelineColumn::Used(ty) => Column::new(*ty).map(Some),
         });
-        Some(Held { columns: columns.collect::<Option<_>>()?, ..Held::default() })
+        Some(ColumnarJoinTable { columns: columns.collect::<Option<_>>()?, ..ColumnarJoinTable::default() })
     }
 
     pub(super) fn len(&self) -> usize {
@@ -208,10 +212,10 @@ impl Held {
     pub(super) fn bytes(&self) -> usize {
         let of_column = |column: &Column| {
             let each = match column.kind {
-                Kind::Int | Kind::Float => 8,
-                Kind::Decimal => 18,
-                Kind::Text => 4,
-                Kind::Bool | Kind::Presence => 1,
+                VectorKind::Int | VectorKind::Float => 8,
+                VectorKind::Decimal => 18,
+                VectorKind::Text => 4,
+                VectorKind::Bool | VectorKind::NullFlagOnly => 1,
             };
             self.len * each + column.texts.len() + column.nulls.len()
         };
@@ -220,14 +224,17 @@ impl Held {
     }
 
     /// Adds a row. On failure, the table is unchanged.
-    pub(super) fn push(&mut self, row: &[Datum], key: Key<'_>) -> Usual<()> {
+    pub(super) fn push(&mut self, row: &[Datum], key: Key<'_>) -> VectorResult<()> {
         let columns = self.columns.iter_mut().zip(row);
         let pushed = columns.filter_map(|(column, value)| Some((column.as_mut()?, value)));
-        if pushed.map(|(column, value)| column.push(self.len, value)).collect::<Usual<Vec<()>>>().is_err()
+        if pushed
+            .map(|(column, value)| column.push(self.len, value))
+            .collect::<VectorResult<Vec<()>>>()
+            .is_err()
             || u32::try_from(self.len + 1).is_err()
         {
             self.columns.iter_mut().flatten().for_each(|column| column.truncate(self.len));
-            return Err(Odd);
+            return Err(RowFallback);
         }
         if let Key::Bytes(bytes) = key {
             self.key_bytes.extend_from_slice(bytes);
@@ -277,19 +284,19 @@ impl Held {
     }
 
     /// Returns one column of the given rows as a vector, with NULL for `NONE`.
-    pub(super) fn gather(&self, column: usize, rows: &[u32]) -> Usual<Vector<'_>> {
-        self.columns.get(column).and_then(Option::as_ref).map(|column| column.gather(rows)).ok_or(Odd)
+    pub(super) fn gather(&self, column: usize, rows: &[u32]) -> VectorResult<Vector<'_>> {
+        self.columns.get(column).and_then(Option::as_ref).map(|column| column.gather(rows)).ok_or(RowFallback)
     }
 
     /// Converts at most `most` rows, starting at `from`, to a batch for the row executor.
-    pub(super) fn rows(&self, from: usize, most: usize) -> Usual<RowBatch> {
+    pub(super) fn rows(&self, from: usize, most: usize) -> VectorResult<RowBatch> {
         let mut out = RowBatch::new(self.columns.len());
         for n in from..self.len.min(from + most) {
             out.push_with(|data| {
                 for column in &self.columns {
                     data.push(column.as_ref().map_or(Ok(Datum::Null), |column| column.datum(n))?);
                 }
-                Ok::<_, Odd>(true)
+                Ok::<_, RowFallback>(true)
             })?;
         }
         Ok(out)

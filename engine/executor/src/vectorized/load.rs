@@ -7,8 +7,8 @@ use sextant_values::row::RowLayout;
 use sextant_values::{Datum, trim_blanks};
 
 use super::decimal::Decimals;
-use super::vector::{Kind, Values, Vector, constant};
-use super::{Odd, Usual};
+use super::vector::{Values, Vector, VectorKind, constant};
+use super::{RowFallback, VectorResult};
 
 /// A batch of encoded rows, with their layout.
 #[derive(Clone, Copy)]
@@ -27,11 +27,11 @@ enum Found<'a> {
 
 impl<'a> Rows<'a> {
     /// Loads one column of the rows at the positions `picked`.
-    pub(super) fn load(&self, column: usize, kind: Kind, picked: &[u32]) -> Usual<Vector<'a>> {
+    pub(super) fn load(&self, column: usize, kind: VectorKind, picked: &[u32]) -> VectorResult<Vector<'a>> {
         let count = picked.len();
         let mut nulls = Nulls(Vec::new());
         let values = match kind {
-            Kind::Int => {
+            VectorKind::Int => {
                 let mut values = Vec::with_capacity(count);
                 let ty = self.layout.column_type(column);
                 match ty.len() {
@@ -50,25 +50,25 @@ impl<'a> Rows<'a> {
                 }
                 Values::Ints(values)
             }
-            Kind::Float => {
+            VectorKind::Float => {
                 let mut values = Vec::with_capacity(count);
                 self.each(column, picked, &mut nulls, &mut values, |b| Ok(f64::from_le_bytes(first(b)?)))?;
                 Values::Floats(values)
             }
-            Kind::Bool => {
+            VectorKind::Bool => {
                 let mut values = Vec::with_capacity(count);
                 self.each(column, picked, &mut nulls, &mut values, |b| Ok(first::<1>(b)?[0] != 0))?;
                 Values::Bools(values)
             }
-            Kind::Text => {
+            VectorKind::Text => {
                 let mut values = Vec::with_capacity(count);
                 self.each(column, picked, &mut nulls, &mut values, Ok)?;
                 Values::Texts(values)
             }
-            Kind::Decimal => Values::Decimals(self.decimals(column, picked, &mut nulls)?),
-            Kind::Presence => {
+            VectorKind::Decimal => Values::Decimals(self.decimals(column, picked, &mut nulls)?),
+            VectorKind::NullFlagOnly => {
                 self.presence(column, picked, &mut nulls)?;
-                Values::Presence
+                Values::NullFlagOnly
             }
         };
         Ok(Vector::new(values, nulls.0))
@@ -76,14 +76,14 @@ impl<'a> Rows<'a> {
 
     /// Appends the column's value for each picked row.
     #[inline]
-    fn each<T: Sample<'a>>(
+    fn each<T: FromDatum<'a>>(
         &self,
         column: usize,
         picked: &[u32],
         nulls: &mut Nulls,
         out: &mut Vec<T>,
-        read: impl Fn(&'a [u8]) -> Usual<T>,
-    ) -> Usual<()> {
+        read: impl Fn(&'a [u8]) -> VectorResult<T>,
+    ) -> VectorResult<()> {
         for row in picked {
             match self.find(*row, column)? {
                 Found::Bytes(bytes) => {
@@ -100,7 +100,7 @@ impl<'a> Rows<'a> {
                         nulls.yes(out.len());
                     }
                     value => {
-                        out.push(T::of(&value).ok_or(Odd)?);
+                        out.push(T::of(&value).ok_or(RowFallback)?);
                         nulls.not(out.len());
                     }
                 },
@@ -109,7 +109,7 @@ impl<'a> Rows<'a> {
         Ok(())
     }
 
-    fn decimals(&self, column: usize, picked: &[u32], nulls: &mut Nulls) -> Usual<Decimals> {
+    fn decimals(&self, column: usize, picked: &[u32], nulls: &mut Nulls) -> VectorResult<Decimals> {
         let mut out = Decimals::default();
         out.values.reserve(picked.len());
         for row in picked {
@@ -123,13 +123,13 @@ impl<'a> Rows<'a> {
                     nulls.yes(out.values.len());
                 }
                 // Irregular rows are rare enough to leave to the row executor.
-                Found::Other(_) => return Err(Odd),
+                Found::Other(_) => return Err(RowFallback),
             }
         }
         Ok(out)
     }
 
-    fn presence(&self, column: usize, picked: &[u32], nulls: &mut Nulls) -> Usual<()> {
+    fn presence(&self, column: usize, picked: &[u32], nulls: &mut Nulls) -> VectorResult<()> {
         for (n, row) in picked.iter().enumerate() {
             let is_null = match self.find_null(*row, column) {
                 Ok(is_null) => is_null,
@@ -148,31 +148,31 @@ impl<'a> Rows<'a> {
     }
 
     #[inline]
-    fn find(&self, row: u32, column: usize) -> Usual<Found<'a>> {
+    fn find(&self, row: u32, column: usize) -> VectorResult<Found<'a>> {
         let (_, bytes) = self.batch.get(row as usize);
         match self.find_null(row, column) {
             Ok(true) => return Ok(Found::Null),
             Ok(false) => {}
             Err(bytes) => return Ok(Found::Other(bytes)),
         }
-        self.layout.offsets().plain_value(bytes, column).map(Found::Bytes).ok_or(Odd)
+        self.layout.offsets().plain_value(bytes, column).map(Found::Bytes).ok_or(RowFallback)
     }
 
     #[cold]
-    fn datum(&self, bytes: &[u8], column: usize) -> Usual<Datum> {
+    fn datum(&self, bytes: &[u8], column: usize) -> VectorResult<Datum> {
         let value = self.any_datum(bytes, column)?;
-        if matches!(value, Datum::Large(_)) { Err(Odd) } else { Ok(value) }
+        if matches!(value, Datum::Large(_)) { Err(RowFallback) } else { Ok(value) }
     }
 
     /// Decodes a column with the general decoder. The result may be a reference to an out-of-line value.
-    fn any_datum(&self, bytes: &[u8], column: usize) -> Usual<Datum> {
-        self.layout.read(bytes).and_then(|row| row.get(column)).map_err(|_| Odd)
+    fn any_datum(&self, bytes: &[u8], column: usize) -> VectorResult<Datum> {
+        self.layout.read(bytes).and_then(|row| row.get(column)).map_err(|_| RowFallback)
     }
 }
 
 #[inline]
-fn first<const N: usize>(bytes: &[u8]) -> Usual<[u8; N]> {
-    bytes.first_chunk::<N>().copied().ok_or(Odd)
+fn first<const N: usize>(bytes: &[u8]) -> VectorResult<[u8; N]> {
+    bytes.first_chunk::<N>().copied().ok_or(RowFallback)
 }
 
 /// The NULL flags of a vector being built. They stay empty until the first NULL.
@@ -195,11 +195,11 @@ impl Nulls {
 }
 
 /// A vector element type that can be converted from a `Datum`.
-trait Sample<'a>: Default + Sized {
+trait FromDatum<'a>: Default + Sized {
     fn of(value: &Datum) -> Option<Self>;
 }
 
-impl Sample<'_> for i64 {
+impl FromDatum<'_> for i64 {
     fn of(value: &Datum) -> Option<i64> {
         match constant(value)?.2.values {
             Values::Ints(values) => values.first().copied(),
@@ -208,19 +208,19 @@ impl Sample<'_> for i64 {
     }
 }
 
-impl Sample<'_> for f64 {
+impl FromDatum<'_> for f64 {
     fn of(value: &Datum) -> Option<f64> {
         if let Datum::Float8(f) = value { Some(*f) } else { None }
     }
 }
 
-impl Sample<'_> for bool {
+impl FromDatum<'_> for bool {
     fn of(value: &Datum) -> Option<bool> {
         if let Datum::Bool(b) = value { Some(*b) } else { None }
     }
 }
 
-impl<'a> Sample<'a> for &'a [u8] {
+impl<'a> FromDatum<'a> for &'a [u8] {
     /// Text vectors borrow from the encoded row, so they cannot hold a decoded value.
     fn of(_: &Datum) -> Option<&'a [u8]> {
         None

@@ -47,18 +47,18 @@ mod totals;
 pub(super) mod tree;
 mod vector;
 
-pub(super) use fold::{Folded, Folding, Next, Program};
-pub(super) use held::{Held, Typed};
-pub use parallel::allow_processors;
+pub(super) use fold::{BatchOutcome, PartialAggregation, PartialGroup, VectorAggregation};
+pub(super) use held::{ColumnarJoinTable, PipelineColumn};
+pub use parallel::set_max_processors;
 pub(super) use pipeline::Pipeline;
-pub(super) use selection::selection;
-pub(super) use sieve::Sieve;
+pub(super) use selection::storage_pushdown;
+pub(super) use sieve::VectorFilter;
 
 /// The number of rows processed at a time, chosen so that their vectors fit in the CPU cache.
 pub(super) const ROWS: usize = 1024;
 
 /// Signals that the vectorized path cannot handle a batch, so the row executor must process it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Odd;
+pub(super) struct RowFallback;
 
-type Usual<T> = Result<T, Odd>;
+type VectorResult<T> = Result<T, RowFallback>;

@@ -17,8 +17,8 @@ use sextant_volume::statement;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use super::fold::{Folding, Next, Program};
-use super::{ROWS, selection};
+use super::fold::{BatchOutcome, PartialAggregation, VectorAggregation};
+use super::{ROWS, storage_pushdown};
 use crate::Cx;
 
 /// The maximum number of row ids in a range. At the start of each range, a worker waits for uncached pages.
@@ -41,13 +41,13 @@ static WORKERS: std::sync::LazyLock<Semaphore> = std::sync::LazyLock::new(|| {
 static ALLOWED: AtomicUsize = AtomicUsize::new(usize::MAX);
 
 /// Sets the maximum number of processors that one statement may use.
-pub fn allow_processors(processors: usize) {
+pub fn set_max_processors(processors: usize) {
     ALLOWED.store(processors.saturating_sub(1), Ordering::Relaxed);
 }
 
 /// The state shared by all workers of one aggregation.
 struct Shared {
-    program: Program,
+    program: VectorAggregation,
     table: Table,
     snapshot: Snapshot,
     selection: Option<Arc<Selection>>,
@@ -64,7 +64,7 @@ struct Shared {
 }
 
 /// A worker's partial aggregation, and the row id ranges that it left to the row executor.
-type Done = (Folding, Vec<(RowId, RowId)>);
+type Done = (PartialAggregation, Vec<(RowId, RowId)>);
 
 /// A guard that stops the workers when the statement's future is dropped.
 struct Stop(Arc<Shared>);
@@ -76,20 +76,20 @@ impl Drop for Stop {
 }
 
 /// The result of a parallel aggregation.
-pub(crate) struct Outcome {
-    pub(crate) program: Program,
-    pub(crate) foldings: Vec<Folding>,
+pub(crate) struct ParallelOutcome {
+    pub(crate) program: VectorAggregation,
+    pub(crate) partials: Vec<PartialAggregation>,
     /// The half-open row id ranges that the row executor must still process.
-    pub(crate) left: Vec<(RowId, RowId)>,
+    pub(crate) fallback_ranges: Vec<(RowId, RowId)>,
 }
 
 /// Aggregates a whole table with several workers. Returns the program as `Err` if parallelism is not possible or not worthwhile,
 /// or if no worker is free.
-pub(crate) async fn fold(
-    program: Program,
+pub(crate) async fn aggregate_in_parallel(
+    program: VectorAggregation,
     (scan, cx): (&Scan, &Cx<'_>),
     budget: &Budget,
-) -> SqlResult<Result<Outcome, Program>> {
+) -> SqlResult<Result<ParallelOutcome, VectorAggregation>> {
     let (table, snapshot) = (&scan.table.store, cx.snapshot);
     let rows = table.rows_at_most().await?;
     if program.is_ordered() || snapshot.is_tracked() {
@@ -109,7 +109,7 @@ pub(crate) async fn fold(
         program,
         table: table.clone(),
         snapshot: snapshot.clone(),
-        selection: selection(scan, cx),
+        selection: storage_pushdown(scan, cx),
         forces_selection: cx.ctx.paths().storage_filters == Switch::Force,
         next: AtomicU64::new(first_of(workers)),
         end: rows + 1,
@@ -143,7 +143,7 @@ pub(crate) async fn fold(
     left.sort_unstable();
     let shared = Arc::into_inner(shared)
         .ok_or_else(|| SqlError::internal("a parallel aggregation worker is still running"))?;
-    Ok(Ok(Outcome { program: shared.program, foldings, left }))
+    Ok(Ok(ParallelOutcome { program: shared.program, partials: foldings, fallback_ranges: left }))
 }
 
 /// Acquires permits for additional workers, and returns one entry per worker.
@@ -174,7 +174,7 @@ fn begin(
 
 /// Aggregates one row id range after another, starting with the range at `first`.
 async fn work(shared: &Shared, first: u64, budget: Budget) -> Result<Done, TxnError> {
-    let (mut folding, mut left) = (Folding::new(&shared.program, budget), Vec::new());
+    let (mut folding, mut left) = (PartialAggregation::new(&shared.program, budget), Vec::new());
     let (mut scan, mut batch) = (TableScan::new(shared.snapshot.clone()), RowBatch::new());
     let later = std::iter::from_fn(|| {
         (!shared.stops.load(Ordering::Relaxed))
@@ -191,11 +191,11 @@ async fn work(shared: &Shared, first: u64, budget: Budget) -> Result<Done, TxnEr
             let mut taken = 0;
             while taken < batch.len() {
                 let next = folding.take(&shared.program, &batch, &mut taken);
-                if next == Next::Taken {
+                if next == BatchOutcome::Taken {
                     break;
                 }
                 let Some(first) = batch.id(taken) else { break };
-                if next == Next::End {
+                if next == BatchOutcome::FallBackForAll {
                     shared.stops.store(true, Ordering::Relaxed);
                     left.push((first, RowId(end)));
                     return Ok((folding, left));

@@ -7,25 +7,25 @@ use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::plan::{Join, Scan};
 use sextant_tables::table::RowBatch;
 
-use super::code::Code;
+use super::code::VectorExpr;
 use super::compile::Compiler;
 use super::eval::Chunk;
-use super::held::{Held, Typed};
+use super::held::{ColumnarJoinTable, PipelineColumn};
 use super::load::Rows;
-use super::probe::Joining;
+use super::probe::VectorJoin;
 use super::sieve::columns_of;
-use super::{ROWS, Usual};
+use super::{ROWS, VectorResult};
 
 /// A vectorized scan with its filter and the hash joins above it.
 pub(crate) struct Pipeline {
     scan: Arc<Scan>,
-    filter: Option<Code>,
+    filter: Option<VectorExpr>,
     /// The joins, innermost first.
-    joins: Vec<Joining>,
+    joins: Vec<VectorJoin>,
     /// The number of joins whose hash tables are built.
     filled: usize,
     /// All columns: the table's, followed by the right columns of each join.
-    columns: Vec<Typed>,
+    columns: Vec<PipelineColumn>,
 }
 
 impl Pipeline {
@@ -39,7 +39,7 @@ impl Pipeline {
         Some(Pipeline { scan: scan.clone(), filter, joins: Vec::new(), filled: 0, columns })
     }
 
-    pub(super) fn columns(&self) -> &[Typed] {
+    pub(super) fn columns(&self) -> &[PipelineColumn] {
         &self.columns
     }
 
@@ -54,7 +54,7 @@ impl Pipeline {
         &mut self,
         join: &Arc<Join>,
         left: Vec<Expr>,
-        right: &[Typed],
+        right: &[PipelineColumn],
         eval: &EvalCx<'_>,
     ) -> Option<Vec<Expr>> {
         let is_known = match join.kind {
@@ -81,8 +81,8 @@ impl Pipeline {
             Some(filter) => Some(Compiler { columns: &columns, eval }.condition(&below(filter, &both))?),
             None => None,
         };
-        self.joins.push(Joining::new(join.clone(), (keys, filter), first, right)?);
-        if join.kind.gives_left() {
+        self.joins.push(VectorJoin::new(join.clone(), (keys, filter), first, right)?);
+        if join.kind.outputs_left_only() {
             return Some(left);
         }
         self.columns = columns;
@@ -90,12 +90,12 @@ impl Pipeline {
     }
 
     /// Returns the innermost join whose hash table is not built yet.
-    pub(crate) fn unfilled(&mut self) -> Option<&mut Joining> {
+    pub(crate) fn next_unbuilt_join(&mut self) -> Option<&mut VectorJoin> {
         self.joins.get_mut(self.filled)
     }
 
     /// Finishes the hash table of the join that [`Pipeline::unfilled`] returned.
-    pub(crate) fn is_filled(&mut self) {
+    pub(crate) fn finish_build(&mut self) {
         if let Some(joining) = self.joins.get_mut(self.filled) {
             joining.right.finish();
             self.filled += 1;
@@ -103,13 +103,13 @@ impl Pipeline {
     }
 
     /// Returns the number of joins, and the hash tables that have been built.
-    pub(crate) fn into_held(self) -> (usize, Vec<Held>) {
+    pub(crate) fn into_join_tables(self) -> (usize, Vec<ColumnarJoinTable>) {
         let joins = self.joins.len();
         (joins, self.joins.into_iter().take(self.filled).map(|joining| joining.right).collect())
     }
 
     /// Runs the next chunk of a batch through the filter and through the joins whose hash tables are built.
-    pub(super) fn chunk<'a>(&'a self, batch: &'a RowBatch, from: usize) -> Usual<Chunk<'a>> {
+    pub(super) fn chunk<'a>(&'a self, batch: &'a RowBatch, from: usize) -> VectorResult<Chunk<'a>> {
         let rows = Rows { batch, layout: &self.scan.table.layout };
         let mut chunk = Chunk::new(rows, from, ROWS);
         if let Some(filter) = &self.filter {

@@ -7,62 +7,70 @@ use sextant_query::expr::EvalCx;
 use sextant_query::plan::Join;
 use sextant_values::Datum;
 
-use super::code::Code;
+use super::code::VectorExpr;
 use super::eval::{Chunk, Joined};
 use super::groups::put_key;
-use super::held::{Held, Key, NONE, Typed};
+use super::held::{ColumnarJoinTable, Key, NONE, PipelineColumn};
 use super::load::bare;
-use super::vector::{Kind, Seen, Values, Vector, constant, place};
-use super::{Odd, ROWS, Usual};
+use super::vector::{Values, Vector, VectorKind, VectorRef, constant, place};
+use super::{ROWS, RowFallback, VectorResult};
 
 /// The maximum number of output rows per chunk. A join with a higher fan-out falls back to the row executor.
 const FOUND_MAX: usize = 32 * ROWS;
 
 /// A vectorized hash join and its hash table.
-pub(crate) struct Joining {
+pub(crate) struct VectorJoin {
     join: Arc<Join>,
     /// The left-side expressions of the join keys.
-    keys: Vec<Code>,
+    keys: Vec<VectorExpr>,
     /// Whether the join has a single integer key.
     is_int: bool,
     /// The residual condition of an inner join, over the columns of both sides.
-    filter: Option<Code>,
+    filter: Option<VectorExpr>,
     /// The pipeline's column number for the first right column.
     first: usize,
-    pub(super) right: Held,
+    pub(super) right: ColumnarJoinTable,
     bytes: Vec<u8>,
 }
 
 /// The error for a right row that the columnar hash table cannot store.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Unfit;
+pub(crate) struct UnsupportedRow;
 
-impl Joining {
+impl VectorJoin {
     /// Creates a join with an empty hash table. Returns `None` if a right column's type cannot be vectorized.
     pub(super) fn new(
         join: Arc<Join>,
-        (keys, filter): (Vec<Code>, Option<Code>),
+        (keys, filter): (Vec<VectorExpr>, Option<VectorExpr>),
         first: usize,
-        right: &[Typed],
-    ) -> Option<Joining> {
-        let is_int = matches!(&join.keys[..], [(_, _, ty)] if Kind::of(*ty) == Some(Kind::Int));
-        Some(Joining { join, keys, is_int, filter, first, right: Held::new(right)?, bytes: Vec::new() })
+        right: &[PipelineColumn],
+    ) -> Option<VectorJoin> {
+        let is_int = matches!(&join.keys[..], [(_, _, ty)] if VectorKind::of(*ty) == Some(VectorKind::Int));
+        Some(VectorJoin {
+            join,
+            keys,
+            is_int,
+            filter,
+            first,
+            right: ColumnarJoinTable::new(right)?,
+            bytes: Vec::new(),
+        })
     }
 
     /// Adds a right row to the hash table.
-    pub(crate) fn push(&mut self, row: &[Datum], eval: &EvalCx<'_>) -> Result<(), Unfit> {
+    pub(crate) fn push(&mut self, row: &[Datum], eval: &EvalCx<'_>) -> Result<(), UnsupportedRow> {
         let mut key = None;
         self.bytes.clear();
         for (_, expr, ty) in &self.join.keys {
             // The row executor evaluates the key again and reports the error.
-            let value = expr.eval(row, eval).map_err(|_| Unfit)?;
+            let value = expr.eval(row, eval).map_err(|_| UnsupportedRow)?;
             let vector = match &*value {
                 // A NULL key matches nothing, so the row need not be stored.
                 Datum::Null => return Ok(()),
                 Datum::Text(text) => {
                     Vector::new(Values::Texts(vec![bare(text, ty.is_loose_string())]), Vec::new())
                 }
-                other => constant(other).ok_or(Unfit)?.2,
+                other => constant(other).ok_or(UnsupportedRow)?.2,
             };
             match &vector.values {
                 Values::Ints(values) if self.is_int => key = Some(values[0]),
@@ -70,7 +78,7 @@ impl Joining {
             }
         }
         let key = key.map_or(Key::Bytes(&self.bytes), Key::Int);
-        self.right.push(row, key).map_err(|Odd| Unfit)
+        self.right.push(row, key).map_err(|RowFallback| UnsupportedRow)
     }
 
     /// Returns the size of the hash table, in bytes.
@@ -79,12 +87,12 @@ impl Joining {
     }
 
     /// Removes and returns the hash table.
-    pub(crate) fn take_held(&mut self) -> Held {
+    pub(crate) fn take_table(&mut self) -> ColumnarJoinTable {
         std::mem::take(&mut self.right)
     }
 
     /// Replaces the rows of a chunk with the join's output for them.
-    pub(super) fn apply<'a>(&'a self, chunk: &mut Chunk<'a>) -> Usual<()> {
+    pub(super) fn apply<'a>(&'a self, chunk: &mut Chunk<'a>) -> VectorResult<()> {
         if chunk.len() == 0 {
             return Ok(());
         }
@@ -92,7 +100,7 @@ impl Joining {
             chunk.load(key)?;
         }
         let (places, found) = self.find(chunk)?;
-        let gives_right = !self.join.kind.gives_left();
+        let gives_right = !self.join.kind.outputs_left_only();
         let found = gives_right.then_some(Joined { first: self.first, held: &self.right, rows: found });
         chunk.join(&places, found);
         match &self.filter {
@@ -102,12 +110,13 @@ impl Joining {
     }
 
     /// Probes the hash table. For each output row, returns its position in the chunk and the index of its right row.
-    fn find<'a>(&'a self, chunk: &Chunk<'a>) -> Usual<(Vec<u32>, Vec<u32>)> {
-        let keys: Vec<Seen<'_, 'a>> = self.keys.iter().map(|key| key.eval(chunk)).collect::<Usual<_>>()?;
+    fn find<'a>(&'a self, chunk: &Chunk<'a>) -> VectorResult<(Vec<u32>, Vec<u32>)> {
+        let keys: Vec<VectorRef<'_, 'a>> =
+            self.keys.iter().map(|key| key.eval(chunk)).collect::<VectorResult<_>>()?;
         let ints = match &keys[..] {
             [one] if self.is_int => match &one.values {
                 Values::Ints(values) => Some(values),
-                _ => return Err(Odd),
+                _ => return Err(RowFallback),
             },
             _ => None,
         };
@@ -135,7 +144,7 @@ impl Joining {
             }
             places.resize(found.len(), n as u32);
             if found.len() > FOUND_MAX {
-                return Err(Odd);
+                return Err(RowFallback);
             }
         }
         Ok((places, found))

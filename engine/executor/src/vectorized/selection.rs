@@ -6,20 +6,20 @@ use std::sync::Arc;
 
 use sextant_query::plan::Scan;
 use sextant_query::session::debug_switches::Switch;
-use sextant_tables::table::excerpt::{Column, Selection, Test};
+use sextant_tables::table::excerpt::{Column, Predicate, Selection};
 use sextant_values::Comparison;
 use sextant_values::row::fixed_len;
 
-use super::code::Code;
+use super::code::VectorExpr;
 use super::compile::Compiler;
 use super::pattern::Pattern;
 use super::sieve::columns_of;
-use super::vector::{Kind, Values, Vector};
+use super::vector::{Values, Vector, VectorKind};
 use crate::Cx;
 
 /// Returns the columns and filters to push down to storage. Returns `None` if storage must send whole pages, because nothing can
 /// be omitted or because rows will be locked or modified.
-pub(crate) fn selection(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
+pub(crate) fn storage_pushdown(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
     let is_off = cx.ctx.paths().storage_filters == Switch::Off;
     if is_off || scan.is_target || scan.with_id || scan.locking.is_some() {
         return None;
@@ -43,39 +43,43 @@ pub(crate) fn selection(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
 }
 
 /// Converts a condition to a column and to storage tests that every matching row passes.
-fn tests_of(condition: Code) -> Option<(usize, Vec<Test>)> {
+fn tests_of(condition: VectorExpr) -> Option<(usize, Vec<Predicate>)> {
     let (column, tests) = match condition {
-        Code::Column(_, Kind::Bool) => (condition, vec![Test::Within(vec![1..=1])]),
-        Code::Not(of) if matches!(*of, Code::Column(_, Kind::Bool)) => (*of, vec![Test::Within(vec![0..=0])]),
-        Code::IsNull(not, of) => (*of, vec![if not { Test::NotNull } else { Test::Null }]),
-        Code::Compare(op, pair) => match *pair {
-            (column, Code::Constant(value)) => (column, vec![within(op, &value)?]),
-            (Code::Constant(value), column) => (column, vec![within(op.mirrored(), &value)?]),
+        VectorExpr::Column(_, VectorKind::Bool) => (condition, vec![Predicate::Within(vec![1..=1])]),
+        VectorExpr::Not(of) if matches!(*of, VectorExpr::Column(_, VectorKind::Bool)) => {
+            (*of, vec![Predicate::Within(vec![0..=0])])
+        }
+        VectorExpr::IsNull(not, of) => (*of, vec![if not { Predicate::NotNull } else { Predicate::Null }]),
+        VectorExpr::Compare(op, pair) => match *pair {
+            (column, VectorExpr::Constant(value)) => (column, vec![within(op, &value)?]),
+            (VectorExpr::Constant(value), column) => (column, vec![within(op.mirrored(), &value)?]),
             _ => return None,
         },
-        Code::InInts(false, of, all) => (*of, vec![Test::Within(all.into_iter().map(|n| n..=n).collect())]),
-        Code::IsText(false, pair) => match *pair {
-            (column, Code::Text(text)) | (Code::Text(text), column) => {
-                (column, vec![Test::Among(vec![text])])
+        VectorExpr::InInts(false, of, all) => {
+            (*of, vec![Predicate::Within(all.into_iter().map(|n| n..=n).collect())])
+        }
+        VectorExpr::IsText(false, pair) => match *pair {
+            (column, VectorExpr::Text(text)) | (VectorExpr::Text(text), column) => {
+                (column, vec![Predicate::Among(vec![text])])
             }
             _ => return None,
         },
-        Code::InTexts(false, of, all) => (*of, vec![Test::Among(all)]),
-        Code::Like(false, of, Pattern::Pieces { start, end: None, .. }) => {
-            (*of, vec![Test::Among(vec![start])])
+        VectorExpr::InTexts(false, of, all) => (*of, vec![Predicate::Among(all)]),
+        VectorExpr::Like(false, of, Pattern::Pieces { start, end: None, .. }) => {
+            (*of, vec![Predicate::Among(vec![start])])
         }
-        Code::Like(false, of, Pattern::Pieces { start, between, end }) => {
-            let start = (!start.is_empty()).then_some(Test::StartsWith(start));
-            let end = end.filter(|end| !end.is_empty()).map(Test::EndsWith);
-            (*of, start.into_iter().chain(end).chain(between.into_iter().map(Test::Contains)).collect())
+        VectorExpr::Like(false, of, Pattern::Pieces { start, between, end }) => {
+            let start = (!start.is_empty()).then_some(Predicate::StartsWith(start));
+            let end = end.filter(|end| !end.is_empty()).map(Predicate::EndsWith);
+            (*of, start.into_iter().chain(end).chain(between.into_iter().map(Predicate::Contains)).collect())
         }
         _ => return None,
     };
-    if let Code::Column(n, _) = column { Some((n, tests)) } else { None }
+    if let VectorExpr::Column(n, _) = column { Some((n, tests)) } else { None }
 }
 
 /// Returns a test for the integer ranges that satisfy a comparison with `constant`.
-fn within(op: Comparison, constant: &Vector<'_>) -> Option<Test> {
+fn within(op: Comparison, constant: &Vector<'_>) -> Option<Predicate> {
     let Values::Ints(values) = &constant.values else { return None };
     let value = *values.first().filter(|_| !constant.is_null(0))?;
     let sides: [Option<RangeInclusive<i64>>; 3] = [
@@ -83,7 +87,7 @@ fn within(op: Comparison, constant: &Vector<'_>) -> Option<Test> {
         Some(value..=value),
         value.checked_add(1).map(|more| more..=i64::MAX),
     ];
-    Some(Test::Within(
+    Some(Predicate::Within(
         sides.into_iter().flatten().filter(|side| op.holds(side.start().cmp(&value))).collect(),
     ))
 }

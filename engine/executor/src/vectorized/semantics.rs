@@ -4,16 +4,16 @@
 
 use sextant_values::SqlType;
 
-use super::vector::Kind;
+use super::vector::VectorKind;
 
 /// Returns the vector kind whose equality agrees with that of `ty`, if there is one.
-pub(super) fn for_equality(ty: SqlType) -> Option<Kind> {
-    Kind::of(ty).filter(|kind| *kind != Kind::Text || ty.text_order().is_deterministic())
+pub(super) fn for_equality(ty: SqlType) -> Option<VectorKind> {
+    VectorKind::of(ty).filter(|kind| *kind != VectorKind::Text || ty.text_order().is_deterministic())
 }
 
 /// Returns the vector kind whose order agrees with that of `ty`, if there is one. Vectors never order text.
-pub(super) fn for_order(ty: SqlType) -> Option<Kind> {
-    Kind::of(ty).filter(|kind| *kind != Kind::Text)
+pub(super) fn for_order(ty: SqlType) -> Option<VectorKind> {
+    VectorKind::of(ty).filter(|kind| *kind != VectorKind::Text)
 }
 
 /// Whether a value's NULL flag alone determines IS NULL. For a composite value, the fields determine it.

@@ -7,7 +7,7 @@ use sextant_values::Numeric;
 
 use super::decimal::{Decimals, POWERS};
 use super::vector::{numeric_of, place};
-use super::{Odd, ROWS, Usual};
+use super::{ROWS, RowFallback, VectorResult};
 
 /// The limit on the magnitude of an integer sum.
 const MOST: u128 = 1 << 126;
@@ -37,7 +37,7 @@ impl DecimalSums {
 
     /// Ensures that `rows` values can be added without overflow. Returns the rescaled values if their scale is smaller than that
     /// of the sums.
-    pub(super) fn make_room(&mut self, values: &Decimals, rows: usize) -> Usual<Option<Vec<i128>>> {
+    pub(super) fn make_room(&mut self, values: &Decimals, rows: usize) -> VectorResult<Option<Vec<i128>>> {
         let aligned = match values.scale.cmp(&self.scale) {
             Ordering::Less => Some(values.at_scale(self.scale)?),
             Ordering::Equal => None,
@@ -50,7 +50,7 @@ impl DecimalSums {
             aligned.as_ref().unwrap_or(&values.values).iter().fold(0, |bits, n| bits | n.unsigned_abs());
         // Setting all bits up to the highest one gives an upper bound on each value's magnitude.
         let each = u128::MAX.checked_shr(bits.leading_zeros()).unwrap_or(0);
-        let added = each.checked_mul(rows as u128).filter(|added| *added <= MOST).ok_or(Odd)?;
+        let added = each.checked_mul(rows as u128).filter(|added| *added <= MOST).ok_or(RowFallback)?;
         if self.most + added > MOST {
             self.put_aside()?;
         }
@@ -59,7 +59,7 @@ impl DecimalSums {
     }
 
     /// Rescales all sums to a larger scale.
-    fn scale_to(&mut self, scale: u32) -> Usual<()> {
+    fn scale_to(&mut self, scale: u32) -> VectorResult<()> {
         let power = POWERS.get((scale - self.scale) as usize);
         let fits =
             |power: &&i128| self.most.checked_mul(power.unsigned_abs()).is_some_and(|most| most <= MOST);
@@ -75,10 +75,10 @@ impl DecimalSums {
     }
 
     /// Moves the integer sums into the arbitrary-precision totals and resets them to zero.
-    fn put_aside(&mut self) -> Usual<()> {
+    fn put_aside(&mut self) -> VectorResult<()> {
         // With many groups, flushing would cost more than processing the rows between flushes.
         if self.groups.len() > ROWS {
-            return Err(Odd);
+            return Err(RowFallback);
         }
         self.aside.resize(self.groups.len(), Numeric::from_parts(0, 0));
         for (group, aside) in self.groups.iter_mut().zip(&mut self.aside) {
@@ -92,9 +92,9 @@ impl DecimalSums {
     /// Adds the values of all rows to the single group.
     pub(super) fn add_all(&mut self, values: &Decimals, rows: usize) {
         let Some(group) = self.groups.first_mut() else { return };
-        if values.values.len() == rows && values.shown.len() == 1 {
+        if values.values.len() == rows && values.display_scale.len() == 1 {
             group.sum += values.values.iter().sum::<i128>();
-            group.shown = group.shown.max(values.shown[0]);
+            group.shown = group.shown.max(values.display_scale[0]);
             group.rows += rows as i64;
         } else {
             (0..rows).for_each(|n| group.add(values, n));
@@ -123,7 +123,7 @@ impl Group {
     #[inline]
     fn add(&mut self, values: &Decimals, n: usize) {
         self.sum += values.values[place(values.values.len(), n)];
-        self.shown = self.shown.max(values.shown(n));
+        self.shown = self.shown.max(values.display_scale(n));
         self.rows += 1;
     }
 }
@@ -147,12 +147,12 @@ mod tests {
             let mut right = [(); 2].map(|()| (Numeric::from_parts(0, 0), 0));
             for (scale, bits, rows) in batches {
                 let values: Vec<i128> = rows.iter().map(|(n, _)| n >> (127 - bits)).collect();
-                let mut decimals = Decimals { values, scale, shown: vec![scale as u16] };
+                let mut decimals = Decimals { values, scale, display_scale: vec![scale as u16] };
                 match sums.make_room(&decimals, rows.len()) {
                     Ok(Some(aligned)) => decimals.values = aligned,
                     Ok(None) => {}
                     // A rejected batch contributes nothing.
-                    Err(Odd) => continue,
+                    Err(RowFallback) => continue,
                 }
                 sums.add(&decimals, rows.iter().enumerate().map(|(n, (_, group))| (n, *group)));
                 for (n, group) in &rows {
@@ -171,7 +171,7 @@ mod tests {
     fn long_numbers_are_summed_for_as_many_rows_as_there_are() {
         let mut sums = DecimalSums::default();
         sums.grow(1);
-        let long = Decimals { values: vec![10i128.pow(33); ROWS], scale: 22, shown: vec![22] };
+        let long = Decimals { values: vec![10i128.pow(33); ROWS], scale: 22, display_scale: vec![22] };
         for _ in 0..10_000 {
             assert_eq!(sums.make_room(&long, ROWS), Ok(None));
             sums.add_all(&long, ROWS);

@@ -3,32 +3,32 @@
 
 use std::cmp::Ordering;
 
-use sextant_query::aggregates::Part;
+use sextant_query::aggregates::PartialAggregate;
 use sextant_query::bind::AggregateCall;
 use sextant_values::{Datum, SqlType, oids};
 
-use super::code::Code;
+use super::code::VectorExpr;
 use super::compare::order_of;
 use super::compile::Compiler;
 use super::eval::Chunk;
 use super::semantics::for_order;
 use super::sums::DecimalSums;
-use super::vector::{Kind, Seen, Values, int_datum, place};
-use super::{Odd, Usual};
+use super::vector::{Values, VectorKind, VectorRef, int_datum, place};
+use super::{RowFallback, VectorResult};
 
 /// Floats below this magnitude are summed without overflow checks, because no table has enough rows to overflow the sum.
 const SUMMED_MAX: f64 = 1e290;
 
 /// A compiled aggregate call.
 pub(super) struct Call {
-    filter: Option<Code>,
-    arg: Option<Code>,
+    filter: Option<VectorExpr>,
+    arg: Option<VectorExpr>,
     ty: SqlType,
 }
 
 /// The accumulators of one aggregate call, indexed by group.
 #[derive(Clone)]
-pub(super) enum Total {
+pub(super) enum Accumulator {
     /// The row count.
     Count(Vec<i64>),
     /// The integer sum and the row count.
@@ -42,15 +42,15 @@ pub(super) enum Total {
 }
 
 /// An aggregate's argument for the current chunk, and the rows that its FILTER rejects.
-pub(super) struct Given<'v, 'a> {
-    arg: Option<Seen<'v, 'a>>,
+pub(super) struct CallInput<'v, 'a> {
+    arg: Option<VectorRef<'v, 'a>>,
     skipped: Vec<bool>,
 }
 
 impl Call {
     /// Compiles an aggregate call and creates its accumulator. Returns `None` if the call cannot be vectorized.
-    pub(super) fn new(call: &AggregateCall, compiler: &Compiler<'_>) -> Option<(Call, Total)> {
-        if call.made.is_some() || call.distinct || !call.order.is_empty() || !call.direct.is_empty() {
+    pub(super) fn new(call: &AggregateCall, compiler: &Compiler<'_>) -> Option<(Call, Accumulator)> {
+        if call.user_defined.is_some() || call.distinct || !call.order.is_empty() || !call.direct.is_empty() {
             return None;
         }
         let filter = match &call.filter {
@@ -59,17 +59,17 @@ impl Call {
         };
         let ty = call.types.first().copied().unwrap_or(SqlType::INT8);
         let (arg, total) = match (call.aggregate.name, &call.args[..]) {
-            ("count", []) => (None, Total::Count(Vec::new())),
-            ("count", [arg]) => (Some(compiler.presence(arg)?), Total::Count(Vec::new())),
+            ("count", []) => (None, Accumulator::Count(Vec::new())),
+            ("count", [arg]) => (Some(compiler.presence(arg)?), Accumulator::Count(Vec::new())),
             (name @ ("sum" | "avg" | "min" | "max"), [arg]) => {
                 let (code, of) = compiler.compile(arg)?;
                 let is_int = matches!(of.oid, oids::INT2 | oids::INT4 | oids::INT8);
                 let total = match (name, for_order(of)?) {
-                    ("sum" | "avg", Kind::Int) if is_int => Total::Ints(Vec::new()),
-                    ("sum" | "avg", Kind::Decimal) => Total::Decimals(DecimalSums::default()),
-                    ("sum" | "avg", Kind::Float) => Total::Floats(name == "avg", Vec::new()),
-                    ("min" | "max", Kind::Int) => Total::BestInt(name == "max", Vec::new()),
-                    ("min" | "max", Kind::Float) => Total::BestFloat(name == "max", Vec::new()),
+                    ("sum" | "avg", VectorKind::Int) if is_int => Accumulator::Ints(Vec::new()),
+                    ("sum" | "avg", VectorKind::Decimal) => Accumulator::Decimals(DecimalSums::default()),
+                    ("sum" | "avg", VectorKind::Float) => Accumulator::Floats(name == "avg", Vec::new()),
+                    ("min" | "max", VectorKind::Int) => Accumulator::BestInt(name == "max", Vec::new()),
+                    ("min" | "max", VectorKind::Float) => Accumulator::BestFloat(name == "max", Vec::new()),
                     _ => return None,
                 };
                 (of.oid == ty.oid).then_some((Some(code), total))?
@@ -80,24 +80,24 @@ impl Call {
     }
 
     /// Returns the call's FILTER and argument expressions.
-    pub(super) fn codes(&self) -> impl Iterator<Item = &Code> {
+    pub(super) fn codes(&self) -> impl Iterator<Item = &VectorExpr> {
         self.filter.iter().chain(&self.arg)
     }
 
     /// Evaluates the call's FILTER and argument for a chunk.
-    pub(super) fn given<'v, 'a>(&'a self, chunk: &'v Chunk<'a>) -> Usual<Given<'v, 'a>> {
+    pub(super) fn given<'v, 'a>(&'a self, chunk: &'v Chunk<'a>) -> VectorResult<CallInput<'v, 'a>> {
         let mut skipped = Vec::new();
         if let Some(filter) = &self.filter {
             let filter = filter.eval(chunk)?;
-            let Values::Bools(values) = &filter.values else { return Err(Odd) };
+            let Values::Bools(values) = &filter.values else { return Err(RowFallback) };
             skipped.extend((0..chunk.len()).map(|n| filter.is_null(n) || !values[place(values.len(), n)]));
         }
         let arg = self.arg.as_ref().map(|arg| arg.eval(chunk)).transpose()?;
-        Ok(Given { arg, skipped })
+        Ok(CallInput { arg, skipped })
     }
 }
 
-impl Given<'_, '_> {
+impl CallInput<'_, '_> {
     /// Whether every row is aggregated, because none is filtered out or NULL.
     fn has_all(&self) -> bool {
         self.skipped.is_empty() && self.arg.as_ref().is_none_or(|arg| arg.nulls.is_empty())
@@ -118,28 +118,28 @@ pub(super) struct Grouped<'g> {
     pub(super) len: usize,
 }
 
-impl Total {
+impl Accumulator {
     /// Whether the result depends on the order of the input rows.
     pub(super) fn is_ordered(&self) -> bool {
-        matches!(self, Total::Floats(..))
+        matches!(self, Accumulator::Floats(..))
     }
 
     /// Returns the memory used per group, in bytes.
     pub(super) fn held(&self) -> usize {
         match self {
-            Total::Decimals(..) => DecimalSums::HELD,
+            Accumulator::Decimals(..) => DecimalSums::HELD,
             _ => size_of::<(i128, i64)>(),
         }
     }
 
     /// Ensures that `rows` values can be added, so that the following `add` cannot fail.
-    pub(super) fn prepare(&mut self, given: &mut Given<'_, '_>, rows: usize) -> Usual<()> {
+    pub(super) fn prepare(&mut self, given: &mut CallInput<'_, '_>, rows: usize) -> VectorResult<()> {
         let Some(arg) = &mut given.arg else { return Ok(()) };
         match (self, &arg.values) {
-            (Total::Floats(..), Values::Floats(values)) => {
-                values.iter().all(|f| f.abs() < SUMMED_MAX).then_some(()).ok_or(Odd)
+            (Accumulator::Floats(..), Values::Floats(values)) => {
+                values.iter().all(|f| f.abs() < SUMMED_MAX).then_some(()).ok_or(RowFallback)
             }
-            (Total::Decimals(sums), Values::Decimals(values)) => {
+            (Accumulator::Decimals(sums), Values::Decimals(values)) => {
                 if let Some(aligned) = sums.make_room(values, rows)?
                     && let Values::Decimals(values) = &mut arg.to_mut().values
                 {
@@ -152,14 +152,14 @@ impl Total {
     }
 
     /// Adds each row's value to the accumulator of its group.
-    pub(super) fn add(&mut self, given: &Given<'_, '_>, to: Grouped<'_>) {
+    pub(super) fn add(&mut self, given: &CallInput<'_, '_>, to: Grouped<'_>) {
         let (is_one, has_all, len) = (to.groups.is_empty(), given.has_all(), to.len);
         let rows = || {
             let counting = (0..len).filter(move |n| has_all || given.counts(*n));
             counting.map(move |n| (n, if is_one { 0 } else { to.groups[n] as usize }))
         };
         match (self, given.arg.as_ref().map(|arg| &arg.values)) {
-            (Total::Count(counts), _) => {
+            (Accumulator::Count(counts), _) => {
                 counts.resize(to.count, 0);
                 if is_one && has_all {
                     counts[0] += len as i64;
@@ -167,7 +167,7 @@ impl Total {
                     rows().for_each(|(_, group)| counts[group] += 1);
                 }
             }
-            (Total::Ints(sums), Some(Values::Ints(values))) => {
+            (Accumulator::Ints(sums), Some(Values::Ints(values))) => {
                 sums.resize(to.count, (0, 0));
                 if is_one && has_all && values.len() == len {
                     sums[0].0 += values.iter().map(|n| i128::from(*n)).sum::<i128>();
@@ -179,7 +179,7 @@ impl Total {
                     }
                 }
             }
-            (Total::Decimals(sums), Some(Values::Decimals(values))) => {
+            (Accumulator::Decimals(sums), Some(Values::Decimals(values))) => {
                 sums.grow(to.count);
                 if is_one && has_all {
                     sums.add_all(values, len);
@@ -187,7 +187,7 @@ impl Total {
                     sums.add(values, rows());
                 }
             }
-            (Total::Floats(_, sums), Some(Values::Floats(values))) => {
+            (Accumulator::Floats(_, sums), Some(Values::Floats(values))) => {
                 // Start from -0.0, which is the identity of floating-point addition.
                 sums.resize(to.count, (-0.0, 0));
                 for (n, group) in rows() {
@@ -195,7 +195,7 @@ impl Total {
                     sums[group].1 += 1;
                 }
             }
-            (Total::BestInt(greatest, best), Some(Values::Ints(values))) => {
+            (Accumulator::BestInt(greatest, best), Some(Values::Ints(values))) => {
                 best.resize(to.count, None);
                 for (n, group) in rows() {
                     let value = values[place(values.len(), n)];
@@ -203,7 +203,7 @@ impl Total {
                     *of = if *greatest { value.max(*of) } else { value.min(*of) };
                 }
             }
-            (Total::BestFloat(greatest, best), Some(Values::Floats(values))) => {
+            (Accumulator::BestFloat(greatest, best), Some(Values::Floats(values))) => {
                 best.resize(to.count, None);
                 let worse = if *greatest { Ordering::Less } else { Ordering::Greater };
                 for (n, group) in rows() {
@@ -221,24 +221,30 @@ impl Total {
     }
 
     /// Returns a group's partial result, or `None` if it has aggregated no rows.
-    pub(super) fn part(&self, call: &Call, group: usize) -> Option<Part> {
+    pub(super) fn part(&self, call: &Call, group: usize) -> Option<PartialAggregate> {
         match self {
-            Total::Count(counts) => counts.get(group).map(|rows| Part::Rows(*rows)),
-            Total::Ints(sums) => {
+            Accumulator::Count(counts) => counts.get(group).map(|rows| PartialAggregate::Rows(*rows)),
+            Accumulator::Ints(sums) => {
                 let (sum, rows) = sums.get(group).filter(|(_, rows)| *rows > 0)?;
-                Some(Part::Integers(*sum, *rows))
+                Some(PartialAggregate::Integers(*sum, *rows))
             }
-            Total::Decimals(sums) => sums.total(group).map(|(sum, rows)| Part::Numerics(sum, rows)),
-            Total::Floats(average, sums) => {
+            Accumulator::Decimals(sums) => {
+                sums.total(group).map(|(sum, rows)| PartialAggregate::Numerics(sum, rows))
+            }
+            Accumulator::Floats(average, sums) => {
                 let (sum, rows) = sums.get(group).filter(|(_, rows)| *rows > 0)?;
-                Some(if *average { Part::Floats(*sum, *rows) } else { Part::Value(Datum::Float8(*sum)) })
+                Some(if *average {
+                    PartialAggregate::Floats(*sum, *rows)
+                } else {
+                    PartialAggregate::Value(Datum::Float8(*sum))
+                })
             }
-            Total::BestInt(_, best) => {
+            Accumulator::BestInt(_, best) => {
                 let value = best.get(group).copied().flatten()?;
-                int_datum(value, call.ty).ok().map(Part::Value)
+                int_datum(value, call.ty).ok().map(PartialAggregate::Value)
             }
-            Total::BestFloat(_, best) => {
-                best.get(group).copied().flatten().map(|value| Part::Value(Datum::Float8(value)))
+            Accumulator::BestFloat(_, best) => {
+                best.get(group).copied().flatten().map(|value| PartialAggregate::Value(Datum::Float8(value)))
             }
         }
     }

@@ -12,7 +12,7 @@ use sextant_tables::table;
 use sextant_tables::table::TableScan;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
-use super::{Held, Pipeline, ROWS, Typed};
+use super::{ColumnarJoinTable, Pipeline, PipelineColumn, ROWS};
 use crate::Cx;
 use crate::node::{BATCH, Node};
 use crate::spill::hash_budget;
@@ -21,15 +21,15 @@ use crate::spill::hash_budget;
 const ROWS_MIN: u64 = if cfg!(test) { 1 } else { 500 };
 
 /// The executor node that replays the right rows loaded for a pipeline, followed by the unread rest of that input.
-pub struct HeldRows {
-    held: Held,
+pub struct LoadedBuildRows {
+    held: ColumnarJoinTable,
     done: usize,
     /// Rows that were read but could not be added to the hash table.
     first: VecDeque<RowBatch>,
     rest: Option<Box<Node>>,
 }
 
-impl HeldRows {
+impl LoadedBuildRows {
     pub async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.done < self.held.len() {
             let rows = self.held.rows(self.done, BATCH);
@@ -52,7 +52,7 @@ impl HeldRows {
 pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)> {
     match node {
         Node::Scan(scanner) => {
-            let scan = scanner.foldable(cx)?;
+            let scan = scanner.vectorizable_scan(cx)?;
             let pipeline = Pipeline::new(&scan, &cx.eval())?;
             Some((pipeline, (0..scan.table.columns.len()).map(Expr::Column).collect()))
         }
@@ -68,7 +68,7 @@ pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)
             Some((pipeline, exprs))
         }
         Node::Join(join) => {
-            let (join, left, right) = join.fresh()?;
+            let (join, left, right) = join.unstarted_inputs()?;
             let right = types(right)?;
             let (mut pipeline, given) = pipeline(left, cx)?;
             let given = pipeline.join(join, given, &right, &cx.eval())?;
@@ -79,7 +79,7 @@ pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)
 }
 
 /// Returns the output column types of a node, or `None` if they are unknown.
-fn types(node: &Node) -> Option<Vec<Typed>> {
+fn types(node: &Node) -> Option<Vec<PipelineColumn>> {
     match node {
         Node::Scan(scanner) => Some(scan_types(scanner.scan())),
         Node::Project(projection) => {
@@ -87,15 +87,15 @@ fn types(node: &Node) -> Option<Vec<Typed>> {
             let below = types(input)?;
             let typed = |expr: &Expr| match expr {
                 Expr::Column(n) => below.get(*n).copied(),
-                Expr::Const(Datum::Null) => Some(Typed::Unused),
+                Expr::Const(Datum::Null) => Some(PipelineColumn::Unused),
                 _ => None,
             };
             exprs.iter().map(typed).collect()
         }
         Node::Join(join) => {
-            let (join, left, right) = join.fresh()?;
+            let (join, left, right) = join.unstarted_inputs()?;
             let mut both = types(left)?;
-            if !join.kind.gives_left() {
+            if !join.kind.outputs_left_only() {
                 both.extend(types(right)?);
             }
             Some(both)
@@ -104,17 +104,20 @@ fn types(node: &Node) -> Option<Vec<Typed>> {
         Node::Aggregate(aggregate) => {
             let plan = aggregate.plan();
             let calls = plan.calls.iter().map(|call| call.result);
-            Some(plan.keys.iter().map(|(_, ty)| *ty).chain(calls).map(Typed::Of).collect())
+            Some(plan.keys.iter().map(|(_, ty)| *ty).chain(calls).map(PipelineColumn::Used).collect())
         }
         _ => None,
     }
 }
 
-fn scan_types(scan: &Scan) -> Vec<Typed> {
+fn scan_types(scan: &Scan) -> Vec<PipelineColumn> {
     let is_wanted = |n: usize| scan.wanted.get(n).copied().unwrap_or(false);
     let columns = scan.table.columns.iter().enumerate();
-    let columns = columns.map(|(n, column)| if is_wanted(n) { Typed::Of(column.ty) } else { Typed::Unused });
-    columns.chain(scan.with_id.then_some(Typed::Of(SqlType::INT8))).collect()
+    let columns =
+        columns.map(
+            |(n, column)| if is_wanted(n) { PipelineColumn::Used(column.ty) } else { PipelineColumn::Unused },
+        );
+    columns.chain(scan.with_id.then_some(PipelineColumn::Used(SqlType::INT8))).collect()
 }
 
 /// Returns the table at the bottom of a tree's left spine.
@@ -141,14 +144,18 @@ fn spine(node: &Node) -> impl Iterator<Item = &Node> {
 fn below(node: &Node) -> Option<&Node> {
     match node {
         Node::Project(projection) => projection.fresh().map(|(input, _)| input),
-        Node::Join(join) => join.fresh().map(|(_, left, _)| left),
+        Node::Join(join) => join.unstarted_inputs().map(|(_, left, _)| left),
         _ => None,
     }
 }
 
 /// Builds the hash tables of all joins. Returns false if the joins should not be vectorized; the caller must then `restore` the
 /// tables already built.
-pub(crate) async fn fill(pipeline: &mut Pipeline, node: &mut Node, cx: &mut Cx<'_>) -> SqlResult<bool> {
+pub(crate) async fn build_hash_tables(
+    pipeline: &mut Pipeline,
+    node: &mut Node,
+    cx: &mut Cx<'_>,
+) -> SqlResult<bool> {
     let count = spine(node).filter(|node| matches!(node, Node::Join(_))).count();
     for n in (0..count).rev() {
         if !has_many(pipeline, node, n, cx).await? {
@@ -158,15 +165,19 @@ pub(crate) async fn fill(pipeline: &mut Pipeline, node: &mut Node, cx: &mut Cx<'
         let mut input = std::mem::replace(right, Node::One(true));
         let (done, first) = read(pipeline, &mut input, cx).await?;
         if !done {
-            let held = pipeline.unfilled().map(|joining| joining.take_held()).unwrap_or_default();
-            let rows =
-                HeldRows { held, done: 0, first: first.into_iter().collect(), rest: Some(Box::new(input)) };
+            let held = pipeline.next_unbuilt_join().map(|joining| joining.take_table()).unwrap_or_default();
+            let rows = LoadedBuildRows {
+                held,
+                done: 0,
+                first: first.into_iter().collect(),
+                rest: Some(Box::new(input)),
+            };
             if let Some(right) = right_of(node, n) {
-                *right = Node::Held(Box::new(rows));
+                *right = Node::LoadedBuildRows(Box::new(rows));
             }
             return Ok(false);
         }
-        pipeline.is_filled();
+        pipeline.finish_build();
     }
     Ok(true)
 }
@@ -192,7 +203,7 @@ async fn read(
 ) -> SqlResult<(bool, Option<RowBatch>)> {
     let limit = hash_budget(cx).limit();
     while let Some(mut batch) = input.next_boxed(cx).await? {
-        let Some(joining) = pipeline.unfilled() else { return Ok((false, Some(batch))) };
+        let Some(joining) = pipeline.next_unbuilt_join() else { return Ok((false, Some(batch))) };
         let eval = cx.eval();
         let held = batch.rows().take_while(|row| joining.push(row, &eval).is_ok()).count();
         if held < batch.len() {
@@ -209,7 +220,7 @@ async fn read(
 /// Whether a join has so many left rows that a hash join beats index lookups.
 async fn has_many(pipeline: &Pipeline, node: &mut Node, above: usize, cx: &mut Cx<'_>) -> SqlResult<bool> {
     let join = spine(node)
-        .filter_map(|node| if let Node::Join(join) = node { join.fresh() } else { None })
+        .filter_map(|node| if let Node::Join(join) = node { join.unstarted_inputs() } else { None })
         .nth(above)
         .map(|(join, _, _)| join.clone());
     let Some(join) = join else { return Ok(false) };
@@ -220,7 +231,7 @@ async fn has_many(pipeline: &Pipeline, node: &mut Node, above: usize, cx: &mut C
     if cx.ctx.paths().vectorized == Switch::Force {
         return Ok(true);
     }
-    let few = crate::join::few(lookup).await?;
+    let few = crate::join::lookup_threshold(lookup).await?;
     let Some(table) = table_of(node) else { return Ok(false) };
     if table.store.rows_at_most().await? <= few as u64 {
         return Ok(false);
@@ -240,11 +251,11 @@ async fn has_many(pipeline: &Pipeline, node: &mut Node, above: usize, cx: &mut C
 
 /// Puts the loaded right rows back into the node tree, so that the row executor can continue.
 pub(crate) fn restore(pipeline: Pipeline, node: &mut Node) {
-    let (joins, held) = pipeline.into_held();
+    let (joins, held) = pipeline.into_join_tables();
     for (n, held) in held.into_iter().enumerate() {
         if let Some(right) = right_of(node, joins - 1 - n) {
-            let rows = HeldRows { held, done: 0, first: VecDeque::new(), rest: None };
-            *right = Node::Held(Box::new(rows));
+            let rows = LoadedBuildRows { held, done: 0, first: VecDeque::new(), rest: None };
+            *right = Node::LoadedBuildRows(Box::new(rows));
         }
     }
 }

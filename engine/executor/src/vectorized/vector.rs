@@ -5,11 +5,11 @@ use std::borrow::Cow;
 use sextant_values::{Datum, Numeric, SqlType, coerce_length, oids};
 
 use super::decimal::Decimals;
-use super::{Odd, Usual};
+use super::{RowFallback, VectorResult};
 
 /// The in-memory representation of a vector's values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum VectorKind {
     /// Integers, dates, times and OIDs.
     Int,
     Float,
@@ -17,27 +17,27 @@ pub(crate) enum Kind {
     Bool,
     Text,
     /// A value of any type that is only tested for NULL.
-    Presence,
+    NullFlagOnly,
 }
 
-impl Kind {
+impl VectorKind {
     /// Returns the representation of a type, or `None` if only the row executor supports it.
-    pub(super) fn of(ty: SqlType) -> Option<Kind> {
+    pub(super) fn of(ty: SqlType) -> Option<VectorKind> {
         Some(match ty.oid {
-            oids::INT2 | oids::INT4 | oids::INT8 | oids::OID => Kind::Int,
-            oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ | oids::TIME | oids::MONEY => Kind::Int,
-            oids::FLOAT8 => Kind::Float,
-            oids::NUMERIC => Kind::Decimal,
-            oids::BOOL => Kind::Bool,
-            oids::TEXT | oids::VARCHAR | oids::BPCHAR => Kind::Text,
+            oids::INT2 | oids::INT4 | oids::INT8 | oids::OID => VectorKind::Int,
+            oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ | oids::TIME | oids::MONEY => VectorKind::Int,
+            oids::FLOAT8 => VectorKind::Float,
+            oids::NUMERIC => VectorKind::Decimal,
+            oids::BOOL => VectorKind::Bool,
+            oids::TEXT | oids::VARCHAR | oids::BPCHAR => VectorKind::Text,
             _ => return None,
         })
     }
 
     /// Returns the representation of a column. Vectors hold `bpchar` without trailing blanks, which only a declared length can
     /// restore.
-    pub(super) fn of_column(ty: SqlType) -> Option<Kind> {
-        Kind::of(ty).filter(|_| ty.oid != oids::BPCHAR || ty.is_padded())
+    pub(super) fn of_column(ty: SqlType) -> Option<VectorKind> {
+        VectorKind::of(ty).filter(|_| ty.oid != oids::BPCHAR || ty.is_padded())
     }
 }
 
@@ -50,7 +50,7 @@ pub(crate) enum Values<'a> {
     Bools(Vec<bool>),
     /// Text values. char(n) is held without its padding.
     Texts(Vec<&'a [u8]>),
-    Presence,
+    NullFlagOnly,
 }
 
 /// A column of values with their NULL flags. A NULL entry holds an arbitrary value.
@@ -89,17 +89,17 @@ impl<'a> Vector<'a> {
             Values::Floats(values) => some(values, kept),
             Values::Decimals(values) => {
                 some(&mut values.values, kept);
-                some(&mut values.shown, kept);
+                some(&mut values.display_scale, kept);
             }
             Values::Bools(values) => some(values, kept),
             Values::Texts(values) => some(values, kept),
-            Values::Presence => {}
+            Values::NullFlagOnly => {}
         }
         some(&mut self.nulls, kept);
     }
 
     /// Converts the value of row `n` to a `Datum` of type `ty`.
-    pub(super) fn datum(&self, n: usize, ty: SqlType) -> Usual<Datum> {
+    pub(super) fn datum(&self, n: usize, ty: SqlType) -> VectorResult<Datum> {
         if self.is_null(n) {
             return Ok(Datum::Null);
         }
@@ -109,17 +109,21 @@ impl<'a> Vector<'a> {
             Values::Decimals(values) => Datum::numeric(values.numeric(n)),
             Values::Bools(values) => Datum::Bool(values[place(values.len(), n)]),
             Values::Texts(values) => {
-                let text = std::str::from_utf8(values[place(values.len(), n)]).map_err(|_| Odd)?;
+                let text = std::str::from_utf8(values[place(values.len(), n)]).map_err(|_| RowFallback)?;
                 let text = Datum::text(text);
-                if ty.oid == oids::BPCHAR { coerce_length(text, ty, true).map_err(|_| Odd)? } else { text }
+                if ty.oid == oids::BPCHAR {
+                    coerce_length(text, ty, true).map_err(|_| RowFallback)?
+                } else {
+                    text
+                }
             }
-            Values::Presence => return Err(Odd),
+            Values::NullFlagOnly => return Err(RowFallback),
         })
     }
 }
 
 /// Converts an integer from a vector to a `Datum` of type `ty`.
-pub(super) fn int_datum(n: i64, ty: SqlType) -> Usual<Datum> {
+pub(super) fn int_datum(n: i64, ty: SqlType) -> VectorResult<Datum> {
     Ok(match ty.oid {
         oids::INT2 => Datum::Int2(n as i16),
         oids::INT4 => Datum::Int4(n as i32),
@@ -130,13 +134,13 @@ pub(super) fn int_datum(n: i64, ty: SqlType) -> Usual<Datum> {
         oids::TIMESTAMPTZ => Datum::TimestampTz(n),
         oids::TIME => Datum::Time(n),
         oids::MONEY => Datum::Money(n),
-        _ => return Err(Odd),
+        _ => return Err(RowFallback),
     })
 }
 
 /// Converts a value to a constant vector, and returns that with its kind and type.
-pub(super) fn constant(datum: &Datum) -> Option<(Kind, SqlType, Vector<'static>)> {
-    let int = |n: i64, ty| Some((Kind::Int, ty, Vector::new(Values::Ints(vec![n]), Vec::new())));
+pub(super) fn constant(datum: &Datum) -> Option<(VectorKind, SqlType, Vector<'static>)> {
+    let int = |n: i64, ty| Some((VectorKind::Int, ty, Vector::new(Values::Ints(vec![n]), Vec::new())));
     match datum {
         Datum::Int2(n) => int((*n).into(), SqlType::INT2),
         Datum::Int4(n) => int((*n).into(), SqlType::INT4),
@@ -148,12 +152,14 @@ pub(super) fn constant(datum: &Datum) -> Option<(Kind, SqlType, Vector<'static>)
         Datum::Time(n) => int(*n, SqlType::TIME),
         Datum::Money(n) => int(*n, SqlType::MONEY),
         Datum::Float8(f) => {
-            Some((Kind::Float, SqlType::FLOAT8, Vector::new(Values::Floats(vec![*f]), Vec::new())))
+            Some((VectorKind::Float, SqlType::FLOAT8, Vector::new(Values::Floats(vec![*f]), Vec::new())))
         }
-        Datum::Bool(b) => Some((Kind::Bool, SqlType::BOOL, Vector::new(Values::Bools(vec![*b]), Vec::new()))),
+        Datum::Bool(b) => {
+            Some((VectorKind::Bool, SqlType::BOOL, Vector::new(Values::Bools(vec![*b]), Vec::new())))
+        }
         Datum::Numeric(n) => {
             let values = Decimals::of(n)?;
-            Some((Kind::Decimal, SqlType::NUMERIC, Vector::new(Values::Decimals(values), Vec::new())))
+            Some((VectorKind::Decimal, SqlType::NUMERIC, Vector::new(Values::Decimals(values), Vec::new())))
         }
         _ => None,
     }
@@ -179,7 +185,7 @@ pub(super) fn zip<A: Copy, B: Copy, T>(a: &[A], b: &[B], f: impl Fn(A, B) -> T) 
 }
 
 /// A vector that is either computed or borrowed from a chunk's loaded columns.
-pub(crate) type Seen<'v, 'a> = Cow<'v, Vector<'a>>;
+pub(crate) type VectorRef<'v, 'a> = Cow<'v, Vector<'a>>;
 
 /// Builds a numeric from an unscaled integer, its scale and its display scale.
 pub(super) fn numeric_of(unscaled: i128, scale: u32, shown: u32) -> Numeric {

@@ -8,12 +8,12 @@ use std::ops::Range;
 
 use sextant_parser::ast::FrameExclusion;
 use sextant_query::aggregates::{State, WindowFunction};
-use sextant_query::bind::{AggregateCall, Edge, Frame, MadeAggregate, Windowed};
+use sextant_query::bind::{AggregateCall, Frame, FrameEdge, UserAggregate, WindowCall};
 use sextant_query::expr::Expr;
 use sextant_tables::turn;
 use sextant_values::{Datum, SqlError, SqlResult};
 
-use super::edges::Edges;
+use super::edges::FrameBounds;
 use super::partition::Partition;
 use crate::Cx;
 use crate::aggregate::user_defined::RunAggregate;
@@ -21,7 +21,7 @@ use crate::aggregate::{state_cx, with_args};
 
 /// The state of one window call within the current partition.
 #[derive(Default)]
-pub(crate) struct Progress {
+pub(crate) struct WindowCallState {
     running: Option<Running>,
     /// The argument of `ntile`, which is evaluated once per partition.
     buckets: Option<i64>,
@@ -48,11 +48,11 @@ impl Running {
         rows: &mut Partition,
         cx: &mut Cx<'_>,
     ) -> SqlResult<bool> {
-        if let Some(made) = &call.made {
+        if let Some(made) = &call.user_defined {
             return Box::pin(self.take_made(call, made, taken, is_back, rows, cx)).await;
         }
         for n in taken {
-            turn::give_way_often().await;
+            turn::yield_if_due_amortized().await;
             let row = rows.row(n).await?;
             let eval = cx.eval();
             let done = with_args(call, row, &eval, |args| match is_back {
@@ -70,7 +70,7 @@ impl Running {
     async fn take_made(
         &mut self,
         call: &AggregateCall,
-        made: &MadeAggregate,
+        made: &UserAggregate,
         taken: Range<usize>,
         is_back: bool,
         rows: &mut Partition,
@@ -90,25 +90,32 @@ impl Running {
     }
 
     async fn result(&mut self, call: &AggregateCall, cx: &mut Cx<'_>) -> SqlResult<Datum> {
-        if let (Some(made), Some(folded)) = (&call.made, self.state.folded()) {
+        if let (Some(made), Some(folded)) = (&call.user_defined, self.state.folded()) {
             return Box::pin(folded.outcome(made.steps(), (&[], call.types.len()), cx)).await;
         }
         self.state.result(&state_cx(call, &cx.eval()))
     }
 }
 
-impl Progress {
+impl WindowCallState {
     /// Returns the first row of the partition that this call may still read.
-    pub(super) fn oldest_wanted(&self, call: &Windowed, frame: &Frame, edges: &Edges, at: usize) -> usize {
+    pub(super) fn oldest_wanted(
+        &self,
+        call: &WindowCall,
+        frame: &Frame,
+        edges: &FrameBounds,
+        at: usize,
+    ) -> usize {
         match call {
-            Windowed::Aggregate(_) => {
-                let only_grows = frame.start == Edge::Unbounded && frame.exclude == FrameExclusion::NoOthers;
+            WindowCall::Aggregate(_) => {
+                let only_grows =
+                    frame.start == FrameEdge::Unbounded && frame.exclude == FrameExclusion::NoOthers;
                 match &self.running {
                     Some(running) if only_grows => running.rows.end,
                     _ => edges.start,
                 }
             }
-            Windowed::Function(WindowFunction::Lag, args) => match args.get(1) {
+            WindowCall::Function(WindowFunction::Lag, args) => match args.get(1) {
                 None => at.saturating_sub(1),
                 Some(Expr::Const(offset)) => {
                     let offset = offset.as_i64().and_then(|n| usize::try_from(n).ok()).unwrap_or(0);
@@ -117,32 +124,32 @@ impl Progress {
                 Some(_) => 0,
             },
             // `lead` with a negative offset reads earlier rows.
-            Windowed::Function(WindowFunction::Lead, args) if args.len() > 1 => match &args[1] {
+            WindowCall::Function(WindowFunction::Lead, args) if args.len() > 1 => match &args[1] {
                 Expr::Const(offset) if offset.as_i64().is_some_and(|n| n >= 0) => at,
                 _ => 0,
             },
-            Windowed::Function(function, _) if function.is_of_frame() => edges.start,
-            Windowed::Function(..) => at,
+            WindowCall::Function(function, _) if function.uses_frame() => edges.start,
+            WindowCall::Function(..) => at,
         }
     }
 
     pub(super) async fn value(
         &mut self,
-        call: &Windowed,
-        edges: &Edges,
+        call: &WindowCall,
+        edges: &FrameBounds,
         rows: &mut Partition,
         cx: &mut Cx<'_>,
     ) -> SqlResult<Datum> {
         match call {
-            Windowed::Aggregate(call) => self.aggregate(call, edges, rows, cx).await,
-            Windowed::Function(function, args) => self.function(*function, args, edges, rows, cx).await,
+            WindowCall::Aggregate(call) => self.aggregate(call, edges, rows, cx).await,
+            WindowCall::Function(function, args) => self.function(*function, args, edges, rows, cx).await,
         }
     }
 
     async fn aggregate(
         &mut self,
         call: &AggregateCall,
-        edges: &Edges,
+        edges: &FrameBounds,
         rows: &mut Partition,
         cx: &mut Cx<'_>,
     ) -> SqlResult<Datum> {
@@ -184,7 +191,7 @@ impl Progress {
         &mut self,
         function: WindowFunction,
         args: &[Expr],
-        edges: &Edges,
+        edges: &FrameBounds,
         rows: &mut Partition,
         cx: &mut Cx<'_>,
     ) -> SqlResult<Datum> {
@@ -267,7 +274,7 @@ async fn value(expr: &Expr, row: usize, rows: &mut Partition, cx: &Cx<'_>) -> Sq
 }
 
 /// Returns the position of the frame's `n`-th row, counting from 1.
-fn nth(edges: &Edges, n: usize) -> Option<usize> {
+fn nth(edges: &FrameBounds, n: usize) -> Option<usize> {
     let mut left = n;
     for (start, end) in edges.parts() {
         let count = end.saturating_sub(start);
@@ -279,6 +286,6 @@ fn nth(edges: &Edges, n: usize) -> Option<usize> {
     None
 }
 
-fn last(edges: &Edges) -> Option<usize> {
+fn last(edges: &FrameBounds) -> Option<usize> {
     edges.parts().into_iter().rev().find(|(start, end)| start < end).map(|(_, end)| end - 1)
 }

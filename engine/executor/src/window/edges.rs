@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 
 use sextant_parser::ast::{FrameExclusion, FrameUnits};
-use sextant_query::bind::{Distance, Edge, Frame, Offset};
+use sextant_query::bind::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
 use sextant_query::expr::EvalCx;
 use sextant_values::{Datum, SqlError, SqlResult, USECS_PER_DAY, sqlstate};
 
@@ -16,8 +16,8 @@ pub(super) struct Offsets([Datum; 2]);
 
 impl Offsets {
     pub(super) fn of(frame: &Frame, eval: &EvalCx<'_>) -> SqlResult<Offsets> {
-        let offset = |edge: &Edge, which: &str| {
-            let Edge::Offset(offset) = edge else { return Ok(Datum::Null) };
+        let offset = |edge: &FrameEdge, which: &str| {
+            let FrameEdge::Offset(offset) = edge else { return Ok(Datum::Null) };
             let value = offset.by.eval(&[], eval)?.into_owned();
             if value.is_null() {
                 let message = format!("frame {which} offset must not be null");
@@ -53,7 +53,7 @@ fn is_nan(value: &Datum) -> bool {
 
 /// The bounds of the current row's frame.
 #[derive(Default)]
-pub(super) struct Edges {
+pub(super) struct FrameBounds {
     /// The first row of the frame. `end` is one past its last row.
     pub(super) start: usize,
     pub(super) end: usize,
@@ -69,12 +69,12 @@ struct Cursor {
     group: usize,
 }
 
-impl Edges {
+impl FrameBounds {
     /// Returns the first row that a search for the frame bounds may still read.
     pub(super) fn oldest_wanted(&self, frame: &Frame) -> usize {
         let ends = [&frame.start, &frame.end].into_iter().zip(&self.cursors);
         let searched =
-            ends.filter(|(edge, _)| matches!(edge, Edge::Offset(_)) && frame.units != FrameUnits::Rows);
+            ends.filter(|(edge, _)| matches!(edge, FrameEdge::Offset(_)) && frame.units != FrameUnits::Rows);
         searched.map(|(_, cursor)| cursor.row).min().unwrap_or(usize::MAX)
     }
 
@@ -118,12 +118,12 @@ impl Edges {
         let edge = if is_end { &frame.end } else { &frame.start };
         let (behind, by_rows) = (usize::from(is_end), frame.units == FrameUnits::Rows);
         let of = match edge {
-            Edge::Unbounded if is_end => return rows.count(cx).await,
-            Edge::Unbounded => return Ok(0),
-            Edge::CurrentRow if by_rows => return Ok(rows.at + behind),
-            Edge::CurrentRow if is_end => return rows.group_end(cx).await,
-            Edge::CurrentRow => return Ok(rows.group_start),
-            Edge::Offset(of) => of,
+            FrameEdge::Unbounded if is_end => return rows.count(cx).await,
+            FrameEdge::Unbounded => return Ok(0),
+            FrameEdge::CurrentRow if by_rows => return Ok(rows.at + behind),
+            FrameEdge::CurrentRow if is_end => return rows.group_end(cx).await,
+            FrameEdge::CurrentRow => return Ok(rows.group_start),
+            FrameEdge::Offset(of) => of,
         };
         if let Some(distance) = &of.distance {
             return self.by_distance((of, distance), is_end, offset, rows, cx).await;
@@ -153,7 +153,7 @@ impl Edges {
     /// Finds a RANGE bound with an offset: the first row within the distance or, for the frame's end, the first row beyond it.
     async fn by_distance(
         &mut self,
-        (of, distance): (&Offset, &Distance),
+        (of, distance): (&FrameOffset, &RangeOffsetExprs),
         is_end: bool,
         offset: &Datum,
         rows: &mut Partition,

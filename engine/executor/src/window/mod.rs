@@ -16,12 +16,12 @@ mod rows;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::bind::Windowing;
+use sextant_query::bind::WindowGroup;
 use sextant_tables::turn;
 use sextant_values::{Datum, SqlResult};
 
-use self::call::Progress;
-use self::edges::{Edges, Offsets};
+use self::call::WindowCallState;
+use self::edges::{FrameBounds, Offsets};
 use self::partition::Partition;
 use super::Cx;
 use super::node::{BATCH, Node};
@@ -33,18 +33,18 @@ const FORGET_EVERY: usize = 64;
 
 /// The executor node for window functions.
 pub struct WindowNode {
-    plan: Arc<Windowing>,
+    plan: Arc<WindowGroup>,
     rows: Partition,
     /// The offsets of each frame, evaluated on the first call.
     offsets: Option<Vec<Offsets>>,
     /// The bounds of each frame for the current row.
-    edges: Vec<Edges>,
+    edges: Vec<FrameBounds>,
     /// The state of each window call.
-    progress: Vec<Progress>,
+    progress: Vec<WindowCallState>,
 }
 
 impl WindowNode {
-    pub(super) fn new(input: Node, plan: Arc<Windowing>) -> WindowNode {
+    pub(super) fn new(input: Node, plan: Arc<WindowGroup>) -> WindowNode {
         let rows = Partition::new(input, plan.clone());
         WindowNode { plan, rows, offsets: None, edges: Vec::new(), progress: Vec::new() }
     }
@@ -57,7 +57,7 @@ impl WindowNode {
         }
         let (mut out, mut bytes) = (None, 0);
         while bytes < BATCH_BYTES && out.as_ref().is_none_or(|out: &RowBatch| out.len() < BATCH) {
-            turn::give_way_often().await;
+            turn::yield_if_due_amortized().await;
             if !self.step(cx).await? {
                 break;
             }
@@ -87,8 +87,8 @@ impl WindowNode {
         if !self.rows.begin(cx).await? {
             return Ok(false);
         }
-        self.edges = self.plan.frames.iter().map(|_| Edges::default()).collect();
-        self.progress = self.plan.calls.iter().map(|_| Progress::default()).collect();
+        self.edges = self.plan.frames.iter().map(|_| FrameBounds::default()).collect();
+        self.progress = self.plan.calls.iter().map(|_| WindowCallState::default()).collect();
         Ok(true)
     }
 
@@ -96,7 +96,7 @@ impl WindowNode {
     async fn results(&mut self, cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
         let plan = self.plan.clone();
         for (n, frame) in plan.frames.iter().enumerate() {
-            if plan.calls.iter().any(|(call, of)| *of == n && call.is_of_frame())
+            if plan.calls.iter().any(|(call, of)| *of == n && call.uses_frame())
                 && let Some(offsets) = &self.offsets
             {
                 self.edges[n].find(frame, &offsets[n], &mut self.rows, cx).await?;

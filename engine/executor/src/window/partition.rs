@@ -2,26 +2,26 @@
 
 use std::sync::Arc;
 
-use sextant_query::bind::Windowing;
+use sextant_query::bind::WindowGroup;
 use sextant_tables::turn;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, SqlType, compare_or_null};
 
-use super::rows::Rows;
+use super::rows::PartitionBuffer;
 use crate::Cx;
 use crate::node::Node;
 use crate::spill::budget;
 
 /// The rows of the current window partition, and the current position in it.
 pub(super) struct Partition {
-    plan: Arc<Windowing>,
+    plan: Arc<WindowGroup>,
     input: Node,
     /// Input rows that are not consumed yet. `ahead` is the first row of the next partition.
     batch: std::vec::IntoIter<Vec<Datum>>,
     ahead: Option<Vec<Datum>>,
     /// Whether the input is exhausted.
     is_over: bool,
-    rows: Option<Rows>,
+    rows: Option<PartitionBuffer>,
     /// Whether all rows of the current partition have been read.
     is_whole: bool,
     /// The PARTITION BY values of the current partition.
@@ -45,7 +45,7 @@ fn is_same(row: &[Datum], columns: impl Iterator<Item = (usize, SqlType)>, key: 
 }
 
 impl Partition {
-    pub(super) fn new(input: Node, plan: Arc<Windowing>) -> Partition {
+    pub(super) fn new(input: Node, plan: Arc<WindowGroup>) -> Partition {
         Partition {
             plan,
             input,
@@ -85,7 +85,7 @@ impl Partition {
         self.group_key = values(&first, self.plan.order.iter().map(|(n, _)| *n));
         (self.at, self.group, self.group_start, self.group_end) = (0, 0, 0, None);
         self.is_whole = false;
-        let mut rows = Rows::new(first.len(), budget(cx));
+        let mut rows = PartitionBuffer::new(first.len(), budget(cx));
         rows.push(first).await?;
         self.rows = Some(rows);
         Ok(true)
@@ -93,13 +93,13 @@ impl Partition {
 
     /// Returns the number of rows of the partition read so far.
     fn len(&self) -> usize {
-        self.rows.as_ref().map_or(0, Rows::len)
+        self.rows.as_ref().map_or(0, PartitionBuffer::len)
     }
 
     /// Whether the partition has a row at position `n`. Reads more input if necessary.
     pub(super) async fn reaches(&mut self, n: usize, cx: &mut Cx<'_>) -> SqlResult<bool> {
         while n >= self.len() && !self.is_whole {
-            turn::give_way_often().await;
+            turn::yield_if_due_amortized().await;
             let row = self.read(cx).await?;
             match (row, &mut self.rows) {
                 (Some(row), Some(rows)) if is_same(&row, self.plan.partition.iter().copied(), &self.key) => {
@@ -204,6 +204,6 @@ impl Partition {
     }
 }
 
-fn order_columns(plan: &Windowing) -> impl Iterator<Item = (usize, SqlType)> + '_ {
+fn order_columns(plan: &WindowGroup) -> impl Iterator<Item = (usize, SqlType)> + '_ {
     plan.order.iter().map(|(n, by)| (*n, by.ty))
 }

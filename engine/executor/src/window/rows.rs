@@ -7,7 +7,7 @@ use sextant_catalog::RowBatch;
 use sextant_tables::spill::{Budget, SpillFile};
 use sextant_values::{Datum, SqlError, SqlResult};
 
-use crate::spill::{Stored, held, store};
+use crate::spill::{SpilledRun, row_size, store};
 
 /// The maximum number of rows in a chunk.
 const CHUNK: usize = 128;
@@ -15,7 +15,7 @@ const CHUNK: usize = 128;
 const READ_MAX: usize = 6;
 
 /// The buffered rows of a window partition.
-pub(crate) struct Rows {
+pub(crate) struct PartitionBuffer {
     width: usize,
     /// The chunks, in row order and without gaps.
     chunks: VecDeque<Chunk>,
@@ -37,13 +37,13 @@ struct Chunk {
 
 enum Held {
     Memory(RowBatch),
-    Disk(Stored),
+    Disk(SpilledRun),
 }
 
-impl Rows {
-    pub(super) fn new(width: usize, budget: Budget) -> Rows {
+impl PartitionBuffer {
+    pub(super) fn new(width: usize, budget: Budget) -> PartitionBuffer {
         let (chunks, read) = (VecDeque::new(), VecDeque::new());
-        Rows { width, chunks, len: 0, budget, file: None, read }
+        PartitionBuffer { width, chunks, len: 0, budget, file: None, read }
     }
 
     /// Returns the number of rows added, including discarded ones.
@@ -52,7 +52,7 @@ impl Rows {
     }
 
     pub(super) async fn push(&mut self, row: Vec<Datum>) -> SqlResult<()> {
-        let (bytes, most) = (held(&row), self.budget.limit() / 8);
+        let (bytes, most) = (row_size(&row), self.budget.limit() / 8);
         let has_room = |chunk: &Chunk| chunk.len < CHUNK && chunk.bytes < most;
         if self.budget.is_full() || !self.chunks.back().is_some_and(has_room) {
             let rows = Held::Memory(RowBatch::new(self.width));

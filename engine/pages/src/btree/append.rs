@@ -3,7 +3,7 @@
 //! All entries that belong to one leaf are inserted together. Entries after the tree's last key go into new leaves, each of which
 //! is written once as a whole.
 
-use super::build::{Plan, SplitKey, build, common_prefix};
+use super::build::{NodeHeaderPlan, SplitKey, build, common_prefix};
 use super::change::{entry_size, insert_all, insert_at, set_right};
 use super::descend::Target;
 use super::node::{CAPACITY, Node, SLACK};
@@ -49,7 +49,7 @@ impl Admit<'_> {
 }
 
 /// The part of a run that one leaf accepts.
-struct Taken {
+struct LeafInsertPlan {
     /// The position of each accepted entry in the run, and the position in the node before which it is inserted.
     entries: Vec<(usize, usize)>,
     /// The number of run entries that were accepted or skipped.
@@ -90,7 +90,7 @@ impl Tree {
         check_size(first, value)?;
         let leaf = self.find_to_change(mtr, Target::At(first), 0, true)?;
         let node = Node(mtr.bytes(leaf));
-        let Taken { entries, mut done, is_full } = take(node, run, admit);
+        let LeafInsertPlan { entries, mut done, is_full } = take(node, run, admit);
         let ends_tree = node.right().is_none() && entries.last().is_none_or(|(_, at)| *at == node.count());
         insert_taken(mtr, leaf, run, &entries);
         if is_full && ends_tree {
@@ -118,7 +118,7 @@ impl Tree {
         run: &[RunEntry<'_>],
         admit: &Admit<'_>,
     ) -> Step<usize> {
-        mtr.follow(leaf);
+        mtr.track_staged(leaf);
         let node = Node(mtr.bytes(leaf));
         let Some(last) = node.count().checked_sub(1) else { return Ok(0) };
         let before = [node.prefix(), node.suffix(last)].concat();
@@ -151,7 +151,7 @@ impl Tree {
             pages.push(mtr.allocate()?);
         }
         for (n, new) in leaves.iter().enumerate() {
-            let plan = Plan {
+            let plan = NodeHeaderPlan {
                 root: self.root,
                 level: 0,
                 low: new.low,
@@ -192,9 +192,9 @@ fn holds(node: Node<'_>, key: &[u8]) -> bool {
 }
 
 /// Chooses the entries of a run that belong to a node, as long as they fit.
-fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut Admit<'_>) -> Taken {
+fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut Admit<'_>) -> LeafInsertPlan {
     let prefix = node.prefix_len();
-    let mut taken = Taken { entries: Vec::new(), done: 0, is_full: false };
+    let mut taken = LeafInsertPlan { entries: Vec::new(), done: 0, is_full: false };
     let (mut used, mut from) = (0, 0);
     for (n, entry) in run.iter().enumerate() {
         let (key, value) = entry;

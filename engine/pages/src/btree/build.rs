@@ -14,7 +14,7 @@ pub(super) fn common_prefix(a: &[u8], b: &[u8]) -> usize {
 }
 
 /// The header fields and fences of a new node.
-pub(super) struct Plan<'a> {
+pub(super) struct NodeHeaderPlan<'a> {
     pub(super) root: PageId,
     pub(super) level: u8,
     pub(super) low: &'a [u8],
@@ -22,7 +22,7 @@ pub(super) struct Plan<'a> {
     pub(super) right: Option<PageId>,
 }
 
-impl Plan<'_> {
+impl NodeHeaderPlan<'_> {
     /// Returns the length of the prefix shared by all keys between the fences.
     pub(super) fn prefix_len(&self) -> usize {
         self.high.map_or(0, |high| common_prefix(self.low, high))
@@ -51,7 +51,7 @@ impl SplitKey<'_> {
     }
 
     /// Appends the key to `out`, without its first `skip` bytes.
-    fn append_behind(&self, skip: usize, out: &mut Vec<u8>) {
+    fn append_after(&self, skip: usize, out: &mut Vec<u8>) {
         out.extend_from_slice(self.prefix.get(skip..).unwrap_or(&[]));
         out.extend_from_slice(self.suffix.get(skip.saturating_sub(self.prefix.len())..).unwrap_or(&[]));
     }
@@ -61,7 +61,7 @@ impl SplitKey<'_> {
 pub(super) type Entry<'a> = (SplitKey<'a>, &'a [u8]);
 
 /// Returns how many bytes of [`CAPACITY`] a node with these entries uses.
-pub(super) fn size<'a>(plan: &Plan<'_>, entries: impl Iterator<Item = Entry<'a>>) -> usize {
+pub(super) fn size<'a>(plan: &NodeHeaderPlan<'_>, entries: impl Iterator<Item = Entry<'a>>) -> usize {
     let prefix = plan.prefix_len();
     plan.fences() + entries.map(|(key, value)| ENTRY + key.len() - prefix + value.len()).sum::<usize>()
 }
@@ -71,7 +71,7 @@ pub(super) fn size<'a>(plan: &Plan<'_>, entries: impl Iterator<Item = Entry<'a>>
 pub(super) fn build<'a>(
     mtr: &mut MiniTxn<'_>,
     h: PageHandle,
-    plan: &Plan<'_>,
+    plan: &NodeHeaderPlan<'_>,
     entries: impl Iterator<Item = Entry<'a>>,
 ) {
     let prefix = plan.prefix_len();
@@ -83,7 +83,7 @@ pub(super) fn build<'a>(
         offsets.push(cells.len());
         cells.extend_from_slice(&((key.len() - prefix) as u16).to_le_bytes());
         cells.extend_from_slice(&(value.len() as u16).to_le_bytes());
-        key.append_behind(prefix, &mut cells);
+        key.append_after(prefix, &mut cells);
         cells.extend_from_slice(value);
     }
     let fences = cells.len();
@@ -106,7 +106,7 @@ pub(super) fn build<'a>(
 }
 
 /// Returns the node header, from the start of the page up to the slots.
-fn head(plan: &Plan<'_>, count: usize, heap: usize, fences: usize) -> [u8; SLOTS] {
+fn head(plan: &NodeHeaderPlan<'_>, count: usize, heap: usize, fences: usize) -> [u8; SLOTS] {
     let mut head = [0; SLOTS];
     head[PAGE_TYPE] = page_type::TREE;
     head[LEVEL] = plan.level;

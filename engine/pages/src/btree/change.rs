@@ -175,7 +175,7 @@ pub(super) fn replace(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, value: &[u
     }
     let mut suffix = Vec::with_capacity(old.key);
     suffix.extend_from_slice(node.suffix(n));
-    mtr.follow(h);
+    mtr.track_staged(h);
     remove(mtr, h, n);
     insert(mtr, h, n, &suffix, value);
     true
@@ -206,7 +206,7 @@ fn replace_elsewhere(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, old: Cell, 
 /// Moves all cells and fences to the end of the page, so that the free space is contiguous. It logs a few bytes for each run of
 /// cells that moves together, instead of a page image.
 pub(super) fn compact(mtr: &mut MiniTxn<'_>, h: PageHandle) {
-    mtr.follow(h);
+    mtr.track_staged(h);
     let node = Node(mtr.bytes(h));
     let count = node.count();
     // Each piece is (offset, length, index). The index is the entry's, `count` for the low fence, or `count + 1` for the high
@@ -259,7 +259,7 @@ pub(super) fn truncate(mtr: &mut MiniTxn<'_>, h: PageHandle, keep: usize) {
 
 /// Sets the right sibling and the high fence. The new fence must fit once the old one is removed.
 pub(super) fn set_right(mtr: &mut MiniTxn<'_>, h: PageHandle, right: PageId, high: &[u8]) {
-    mtr.follow(h);
+    mtr.track_staged(h);
     let node = Node(mtr.bytes(h));
     let (count, heap) = (node.count(), node.heap());
     let garbage = node.garbage() + node.high().map_or(0, <[u8]>::len);

@@ -11,7 +11,7 @@ use sextant_redo::PageId;
 
 use super::Tree;
 use super::node::Node;
-use crate::buffer::{BufferPool, ReadGuard, Spot, Step, Stop, StorageError};
+use crate::buffer::{BufferPool, FrameLocation, ReadGuard, Step, Stop, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
 /// The number of restarts after which a search reports the tree as damaged.
@@ -21,7 +21,7 @@ const MAX_RESTARTS: usize = 1000;
 /// table.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Near {
-    leaf: Option<Spot>,
+    leaf: Option<FrameLocation>,
     /// The position of the entry after the last one found.
     next: usize,
     /// Whether the last key was far from the one before it.
@@ -132,7 +132,7 @@ impl Tree {
         key: &[u8],
         near: &mut Near,
     ) -> Step<(ReadGuard<'p>, Result<usize, usize>)> {
-        let beside = self.beside(pool, key, *near);
+        let beside = self.search_near(pool, key, *near);
         let apart = beside.is_none();
         let (page, leaf, at) = match beside {
             Some(found) => found,
@@ -142,14 +142,14 @@ impl Tree {
                 (page, leaf, at)
             }
         };
-        *near = Near { leaf: Some(leaf.spot(page)), next: at.map_or_else(|n| n, |n| n + 1), apart };
+        *near = Near { leaf: Some(leaf.location(page)), next: at.map_or_else(|n| n, |n| n + 1), apart };
         Ok((leaf, at))
     }
 
     /// Looks for the key in the previous search's leaf, or in its right sibling if that search ended at the last entry. Both are
     /// validated like any node of a descent, so a leaf that was split, emptied or reused is rejected. An exact match needs no
     /// fence check, because a key exists in only one leaf.
-    fn beside<'p>(
+    fn search_near<'p>(
         &self,
         pool: &'p BufferPool,
         key: &[u8],
@@ -201,7 +201,7 @@ impl Tree {
         }
         let (page, leaf) = self.descend_from_root(pool, target)?;
         if let Some(hint) = self.hint(target) {
-            pool.leave_hint(hint, &leaf);
+            pool.set_hint(hint, &leaf);
         }
         Ok((page, leaf))
     }
@@ -358,7 +358,7 @@ mod tests {
         assert_eq!(find(500), first);
         // Try a page that is not a leaf, and positions that do not hold the key.
         let Ok(root) = pool.read(tree.root) else { panic!("the root is not resident") };
-        let root = root.spot(tree.root);
+        let root = root.location(tree.root);
         for wrong in [
             Near { leaf: Some(root), ..Near::default() },
             Near { next: 3, ..near },

@@ -1,6 +1,6 @@
 //! Inserts, updates or removes a single B+tree entry.
 
-use super::build::{Plan, build};
+use super::build::{NodeHeaderPlan, build};
 use super::change::{entry_size, insert, remove, replace};
 use super::descend::Target;
 use super::node::Node;
@@ -14,7 +14,7 @@ impl Tree {
     pub fn create(mtr: &mut MiniTxn<'_>) -> Step<Tree> {
         let h = mtr.allocate()?;
         let root = mtr.page(h);
-        let plan = Plan { root, level: 0, low: &[], high: None, right: None };
+        let plan = NodeHeaderPlan { root, level: 0, low: &[], high: None, right: None };
         build(mtr, h, &plan, std::iter::empty());
         Ok(Tree { root })
     }

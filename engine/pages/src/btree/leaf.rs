@@ -6,9 +6,9 @@ use std::ops::{Bound, Range};
 use sextant_redo::{PAGE_SIZE, PageId};
 
 use super::node::Node;
-use super::read::behind;
+use super::read::resume_after;
 use super::{Resume, Tree};
-use crate::buffer::{BufferPool, Spot, Step};
+use crate::buffer::{BufferPool, FrameLocation, Step};
 
 /// A read-only view of the entries in a copied leaf.
 #[derive(Clone, Copy)]
@@ -51,7 +51,7 @@ pub struct Copied {
     pub next: Resume,
     /// The leaf's cache location if it is a bulk-read page. The scan passes it to [`BufferPool::let_go`] when it is done with the
     /// leaf.
-    pub guest: Option<Spot>,
+    pub guest: Option<FrameLocation>,
 }
 
 /// The next leaves that a scan will read, for prefetching.
@@ -70,7 +70,7 @@ impl Tree {
     pub fn copy_leaf(&self, pool: &BufferPool, from: Bound<&[u8]>, out: &mut Vec<u8>) -> Step<Copied> {
         let (leaf, first) = self.leaf_from(pool, from)?;
         out.extend_from_slice(&leaf[..]);
-        Ok(Copied { first, next: behind(Node(&leaf)), guest: leaf.guest() })
+        Ok(Copied { first, next: resume_after(Node(&leaf)), guest: leaf.bulk_read_location() })
     }
 
     /// Returns up to `most` leaves from `key` on, and up to `end` if given, that are children of a single parent node.

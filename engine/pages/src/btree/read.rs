@@ -48,7 +48,7 @@ impl Tree {
         if show(node, first..node.count(), f).is_break() {
             return Ok(Resume::Stopped);
         }
-        Ok(behind(node))
+        Ok(resume_after(node))
     }
 
     /// Returns the leaf that holds the first key at or after the bound, and that entry's position.
@@ -135,7 +135,7 @@ impl Tree {
 }
 
 /// Returns where a forward scan continues after a fully read leaf.
-pub(super) fn behind(node: Node<'_>) -> Resume {
+pub(super) fn resume_after(node: Node<'_>) -> Resume {
     node.high().map_or(Resume::Done, |high| Resume::Continue(Bound::Included(high.to_vec())))
 }
 

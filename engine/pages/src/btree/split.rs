@@ -11,7 +11,7 @@
 use sextant_redo::PageId;
 
 use super::Tree;
-use super::build::{Entry, Plan, SplitKey, build, common_prefix};
+use super::build::{Entry, NodeHeaderPlan, SplitKey, build, common_prefix};
 use super::change::{entry_size, insert, remove, set_right, truncate};
 use super::descend::Target;
 use super::node::{CAPACITY, Node};
@@ -103,7 +103,7 @@ impl<'a> Overfull<'a> {
 }
 
 /// The planned split of one node.
-struct Cut {
+struct PlannedSplit {
     h: PageHandle,
     incoming: Incoming,
     /// The number of entries that stay in the left node, counting the incoming entry if it stays.
@@ -112,7 +112,7 @@ struct Cut {
 }
 
 /// The parent that has room for the topmost separator, and the position at which to insert it.
-struct Place {
+struct ParentInsertion {
     h: PageHandle,
     at: usize,
     separator: Vec<u8>,
@@ -142,7 +142,7 @@ impl Tree {
                 _ => self.cut_node(mtr, &cut, right),
             }
         }
-        if let (Some(Place { h, at, separator }), Some(child)) = (parent, child) {
+        if let (Some(ParentInsertion { h, at, separator }), Some(child)) = (parent, child) {
             let suffix = separator.get(Node(mtr.bytes(h)).prefix_len()..).unwrap_or(&[]).to_vec();
             insert(mtr, h, at, &suffix, &child.to_le_bytes());
         }
@@ -156,15 +156,15 @@ impl Tree {
         mtr: &mut MiniTxn<'_>,
         h: PageHandle,
         incoming: Incoming,
-    ) -> Step<(Vec<Cut>, Option<Place>)> {
+    ) -> Step<(Vec<PlannedSplit>, Option<ParentInsertion>)> {
         let (mut h, mut incoming) = (h, incoming);
         let mut cuts = Vec::new();
         loop {
             let node = Node(mtr.bytes(h));
             let level = node.level();
             let overfull = Overfull { node, incoming: &incoming };
-            let (left, separator) = overfull.decide().ok_or_else(|| no_way(&incoming))?;
-            cuts.push(Cut { h, incoming, left, separator: separator.clone() });
+            let (left, separator) = overfull.decide().ok_or_else(|| unsplittable_error(&incoming))?;
+            cuts.push(PlannedSplit { h, incoming, left, separator: separator.clone() });
             if mtr.page(h) == self.root {
                 return Ok((cuts, None));
             }
@@ -175,20 +175,20 @@ impl Tree {
                 Ok(_) => return Err(self.damaged().into()),
             };
             if entry_size(separator.len() - parent.prefix_len(), 8) <= parent.free() {
-                return Ok((cuts, Some(Place { h, at, separator })));
+                return Ok((cuts, Some(ParentInsertion { h, at, separator })));
             }
             incoming = Incoming { at, replaces: false, key: separator, value: vec![0; 8] };
         }
     }
 
     /// Moves the upper part of a node's entries to the new page `right`.
-    fn cut_node(&self, mtr: &mut MiniTxn<'_>, cut: &Cut, right: PageHandle) {
+    fn cut_node(&self, mtr: &mut MiniTxn<'_>, cut: &PlannedSplit, right: PageHandle) {
         let page = mtr.page(right);
-        mtr.follow(cut.h);
+        mtr.track_staged(cut.h);
         let copy = *mtr.bytes(cut.h);
         let node = Node(&copy);
         let overfull = Overfull { node, incoming: &cut.incoming };
-        let plan = Plan {
+        let plan = NodeHeaderPlan {
             root: self.root,
             level: node.level(),
             low: &cut.separator,
@@ -200,7 +200,7 @@ impl Tree {
         self.keep_left(mtr, cut, page, node);
     }
 
-    fn keep_left(&self, mtr: &mut MiniTxn<'_>, cut: &Cut, right: PageId, node: Node<'_>) {
+    fn keep_left(&self, mtr: &mut MiniTxn<'_>, cut: &PlannedSplit, right: PageId, node: Node<'_>) {
         let Incoming { at, replaces, ref key, ref value } = cut.incoming;
         let stays = at < cut.left;
         if replaces {
@@ -214,13 +214,13 @@ impl Tree {
     }
 
     /// Moves the root's content to two new children.
-    fn cut_root(&self, mtr: &mut MiniTxn<'_>, cut: &Cut, left: PageHandle, right: PageHandle) {
+    fn cut_root(&self, mtr: &mut MiniTxn<'_>, cut: &PlannedSplit, left: PageHandle, right: PageHandle) {
         let copy = *mtr.bytes(cut.h);
         let node = Node(&copy);
         let overfull = Overfull { node, incoming: &cut.incoming };
         let (left_page, right_page) = (mtr.page(left), mtr.page(right));
         let separator = &cut.separator[..];
-        let mut plan = Plan {
+        let mut plan = NodeHeaderPlan {
             root: self.root,
             level: node.level(),
             low: &[],
@@ -228,9 +228,9 @@ impl Tree {
             right: Some(right_page),
         };
         build(mtr, left, &plan, (0..cut.left).map(|n| overfull.entry(n)));
-        plan = Plan { low: separator, high: None, right: None, ..plan };
+        plan = NodeHeaderPlan { low: separator, high: None, right: None, ..plan };
         build(mtr, right, &plan, (cut.left..overfull.count()).map(|n| overfull.entry(n)));
-        plan = Plan { level: node.level() + 1, low: &[], ..plan };
+        plan = NodeHeaderPlan { level: node.level() + 1, low: &[], ..plan };
         let children = [(&[][..], left_page.0.to_le_bytes()), (separator, right_page.0.to_le_bytes())];
         let entries = children.iter().map(|(key, value)| {
             let (prefix, suffix) = (&[][..], *key);
@@ -242,6 +242,6 @@ impl Tree {
 
 /// Returns the error for a node that cannot be split. Only entries of very different sizes in one tree can cause it: see
 /// [`super::max_value`].
-fn no_way(incoming: &Incoming) -> StorageError {
+fn unsplittable_error(incoming: &Incoming) -> StorageError {
     StorageError::ValueTooLarge { len: incoming.value.len(), limit: super::max_value(super::MAX_KEY) }
 }

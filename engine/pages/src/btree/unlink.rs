@@ -9,7 +9,7 @@
 //! merged, and inner nodes are never removed.
 
 use super::Tree;
-use super::build::{Entry, Plan, SplitKey, build, size};
+use super::build::{Entry, NodeHeaderPlan, SplitKey, build, size};
 use super::change::remove;
 use super::descend::Target;
 use super::node::{CAPACITY, Node};
@@ -31,8 +31,13 @@ impl Tree {
         };
         let (left_copy, leaf_copy) = (*mtr.bytes(left), *mtr.bytes(leaf));
         let (node, gone) = (Node(&left_copy), Node(&leaf_copy));
-        let plan =
-            Plan { root: self.root, level: 0, low: node.low(), high: gone.high(), right: gone.right() };
+        let plan = NodeHeaderPlan {
+            root: self.root,
+            level: 0,
+            low: node.low(),
+            high: gone.high(),
+            right: gone.right(),
+        };
         if size(&plan, entries(node)) > CAPACITY {
             return Ok(false);
         }

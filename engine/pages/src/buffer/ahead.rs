@@ -6,7 +6,7 @@ use std::sync::Arc;
 use sextant_redo::PageId;
 use sextant_volume::{PageImage, statement};
 
-use super::fetch::{Loading, PATIENCE_WITH_PINS, verify};
+use super::fetch::{FRAME_WAIT_WITH_PINS, Loading, verify};
 use super::{BufferPool, StorageError};
 use crate::sync::Ordering;
 
@@ -17,30 +17,30 @@ pub(super) const SHARE: usize = 8;
 const MOST: usize = 4096;
 
 /// A page whose prefetch is in flight. It is counted until the read completes or is abandoned.
-struct Coming(Loading<Arc<BufferPool>>);
+struct PendingPrefetch(Loading<Arc<BufferPool>>);
 
-impl Drop for Coming {
+impl Drop for PendingPrefetch {
     fn drop(&mut self) {
-        self.0.pool.ahead.fetch_sub(1, Ordering::Relaxed);
+        self.0.pool.prefetches_in_flight.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-impl Coming {
+impl PendingPrefetch {
     /// Registers a prefetch, or returns `None` if the page is already resident or loading.
-    fn begin(pool: &Arc<BufferPool>, page: PageId) -> Option<Coming> {
+    fn begin(pool: &Arc<BufferPool>, page: PageId) -> Option<PendingPrefetch> {
         // Most requested pages are resident and cost only this check.
         if pool.table.shard(page).knows(page) {
             return None;
         }
-        let loading = BufferPool::lead(Arc::clone(pool), page)?;
-        pool.ahead.fetch_add(1, Ordering::Relaxed);
-        Some(Coming(loading))
+        let loading = BufferPool::begin_load(Arc::clone(pool), page)?;
+        pool.prefetches_in_flight.fetch_add(1, Ordering::Relaxed);
+        Some(PendingPrefetch(loading))
     }
 
     /// Reads the page with a single-page request.
     async fn read(self) -> Result<(), StorageError> {
         let Loading { pool, page } = &self.0;
-        pool.load(*page, PATIENCE_WITH_PINS).await.map(drop)
+        pool.load(*page, FRAME_WAIT_WITH_PINS).await.map(drop)
     }
 }
 
@@ -50,7 +50,8 @@ impl BufferPool {
     /// bulk-read pages.
     pub fn read_ahead(self: &Arc<Self>, pages: &[PageId], in_all: usize) {
         let most = (self.arena.len() / SHARE).min(MOST);
-        let coming = self.begin(pages, most.saturating_sub(self.ahead.load(Ordering::Relaxed)));
+        let coming =
+            self.begin(pages, most.saturating_sub(self.prefetches_in_flight.load(Ordering::Relaxed)));
         if coming.is_empty() {
             return;
         }
@@ -97,18 +98,18 @@ impl BufferPool {
         self.arena.free() > 0
     }
 
-    fn begin(self: &Arc<Self>, pages: &[PageId], most: usize) -> Vec<Coming> {
-        pages.iter().filter_map(|page| Coming::begin(self, *page)).take(most).collect()
+    fn begin(self: &Arc<Self>, pages: &[PageId], most: usize) -> Vec<PendingPrefetch> {
+        pages.iter().filter_map(|page| PendingPrefetch::begin(self, *page)).take(most).collect()
     }
 
     /// Loads pages with as few storage requests as possible. Returns those that must be read individually.
-    async fn read_together(&self, coming: Vec<Coming>, passes_by: bool) -> Vec<Coming> {
+    async fn read_together(&self, coming: Vec<PendingPrefetch>, passes_by: bool) -> Vec<PendingPrefetch> {
         let pages: Vec<PageId> = coming.iter().map(|page| page.0.page).collect();
         let images = self.store.read_pages(&pages).await;
         let mut left = Vec::new();
         for (page, image) in coming.into_iter().zip(images) {
             let placed = match &image {
-                Some(image) => self.take_in(page.0.page, image, passes_by).await,
+                Some(image) => self.install_prefetched(page.0.page, image, passes_by).await,
                 None => Ok(false),
             };
             match placed {
@@ -122,11 +123,16 @@ impl BufferPool {
     }
 
     /// Verifies a page image and installs it in a frame. Returns false if the page must be fetched again.
-    async fn take_in(&self, page: PageId, image: &PageImage, passes_by: bool) -> Result<bool, StorageError> {
+    async fn install_prefetched(
+        &self,
+        page: PageId,
+        image: &PageImage,
+        passes_by: bool,
+    ) -> Result<bool, StorageError> {
         verify(page, image)?;
         let claimed = match passes_by {
             true => self.claim_for_scan().await?,
-            false => self.claim_frame(PATIENCE_WITH_PINS).await?,
+            false => self.claim_frame(FRAME_WAIT_WITH_PINS).await?,
         };
         Ok(self.place(page, image, claimed).await?.is_some())
     }

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use sextant_redo::excerpt::{Excerpt, Selection};
+use sextant_redo::excerpt::{FilteredPage, Selection};
 use sextant_redo::{Lsn, PageId};
 use sextant_volume::Excerpts;
 
@@ -14,7 +14,7 @@ use super::BufferPool;
 use crate::sync::Wait;
 
 /// A pending request to storage for filtered leaves.
-pub struct Ordered {
+pub struct PendingFilteredPages {
     /// Each requested page, with the minimum LSN that its filtered form must have.
     pages: Vec<(PageId, Lsn)>,
     answer: Excerpts,
@@ -28,7 +28,7 @@ impl BufferPool {
         leaves: &[PageId],
         in_all: usize,
         selection: &Arc<Selection>,
-    ) -> Ordered {
+    ) -> PendingFilteredPages {
         let is_missing = |page: &PageId| !self.table.shard(*page).knows(*page);
         let mut pages: Vec<PageId> = leaves.iter().copied().filter(is_missing).collect();
         let staying = self.room_for_scan(pages.len());
@@ -37,27 +37,27 @@ impl BufferPool {
             pages.retain(is_missing);
         }
         let answer = self.store.read_excerpts(&pages, selection);
-        Ordered { answer, pages: pages.into_iter().map(|page| (page, Lsn::ZERO)).collect() }
+        PendingFilteredPages { answer, pages: pages.into_iter().map(|page| (page, Lsn::ZERO)).collect() }
     }
 
     /// Requests filtered forms of all these leaves, so that tests can reach this path with small tables. The result for a resident
     /// leaf is discarded if it is older than the leaf.
-    pub fn order_all_excerpts(&self, leaves: &[PageId], selection: &Arc<Selection>) -> Ordered {
+    pub fn order_all_excerpts(&self, leaves: &[PageId], selection: &Arc<Selection>) -> PendingFilteredPages {
         let least = |page: PageId| {
             self.read_resident(page).map_or(Lsn::ZERO, |resident| sextant_redo::page::lsn(&resident))
         };
         let pages = leaves.iter().map(|page| (*page, least(*page))).collect();
-        Ordered { pages, answer: self.store.read_excerpts(leaves, selection) }
+        PendingFilteredPages { pages, answer: self.store.read_excerpts(leaves, selection) }
     }
 }
 
-impl Ordered {
+impl PendingFilteredPages {
     /// Waits for the response and returns each requested page with its filtered form, or `None` if the page must be read in full.
-    pub async fn arrive(self, pool: &BufferPool) -> Vec<(PageId, Option<Excerpt>)> {
+    pub async fn arrive(self, pool: &BufferPool) -> Vec<(PageId, Option<FilteredPage>)> {
         let _waits = Wait::for_page();
         let excerpts = self.answer.await.into_iter();
         let replayed = pool.store.replayed();
-        let in_time = |((page, least), excerpt): ((PageId, Lsn), Option<Excerpt>)| {
+        let in_time = |((page, least), excerpt): ((PageId, Lsn), Option<FilteredPage>)| {
             (page, excerpt.filter(|excerpt| (least..=replayed).contains(&excerpt.lsn)))
         };
         self.pages.into_iter().zip(excerpts).map(in_time).collect()

@@ -27,9 +27,9 @@ use crate::btree;
 use crate::sync::{Instant, Wait, sleep, timeout, yield_now};
 
 /// The time that a fetch waits for a frame before it reports a full cache.
-const PATIENCE: Duration = Duration::from_millis(if cfg!(test) { 3_000 } else { 10_000 });
+const FRAME_WAIT: Duration = Duration::from_millis(if cfg!(test) { 3_000 } else { 10_000 });
 /// The shorter wait for a frame of a step that holds pins, because other tasks may be waiting for those frames.
-pub(super) const PATIENCE_WITH_PINS: Duration = Duration::from_millis(if cfg!(test) { 50 } else { 100 });
+pub(super) const FRAME_WAIT_WITH_PINS: Duration = Duration::from_millis(if cfg!(test) { 50 } else { 100 });
 /// The longest single wait before the frames are scanned again.
 const NAP: Duration = Duration::from_millis(20);
 
@@ -75,12 +75,12 @@ impl BufferPool {
     /// [`StorageError::Volume`] if storage does not respond, [`StorageError::CacheFull`] if no frame became free in time,
     /// [`StorageError::Corrupt`] if storage returns another page.
     pub async fn fetch(&self, page: PageId) -> Result<Pin<'_>, StorageError> {
-        self.fetch_patiently(page, PATIENCE).await
+        self.fetch_patiently(page, FRAME_WAIT).await
     }
 
     /// Like [`BufferPool::fetch`], but with a shorter wait, for a step that already holds pins.
     pub(super) async fn fetch_another(&self, page: PageId) -> Result<Pin<'_>, StorageError> {
-        self.fetch_patiently(page, PATIENCE_WITH_PINS).await
+        self.fetch_patiently(page, FRAME_WAIT_WITH_PINS).await
     }
 
     async fn fetch_patiently(&self, page: PageId, patience: Duration) -> Result<Pin<'_>, StorageError> {
@@ -124,7 +124,7 @@ impl BufferPool {
     }
 
     /// Registers the caller as the page's fetcher. Returns `None` if the page is already resident or loading.
-    pub(super) fn lead<P: Deref<Target = BufferPool>>(pool: P, page: PageId) -> Option<Loading<P>> {
+    pub(super) fn begin_load<P: Deref<Target = BufferPool>>(pool: P, page: PageId) -> Option<Loading<P>> {
         {
             let mut shard = pool.table.shard(page);
             if shard.knows(page) {
@@ -175,7 +175,7 @@ impl BufferPool {
     fn install<'a>(&'a self, page: PageId, mut claimed: Claimed<'a>) -> Result<Installed<'a>, StorageError> {
         let mut shard = self.table.shard(page);
         if let Some(load) = shard.loading.get_mut(&page) {
-            match load.beside.catch_up(page, claimed.bytes_mut(), self.store.replayed())? {
+            match load.buffered_records.catch_up(page, claimed.bytes_mut(), self.store.replayed())? {
                 Fetched::Ready => {}
                 Fetched::Early => return Ok(Installed::Early(claimed)),
                 Fetched::Again => return Ok(Installed::Again),

@@ -101,7 +101,7 @@ impl Arena {
     }
 
     /// Returns the maximum number of frames.
-    pub(super) fn most(&self) -> usize {
+    pub(super) fn max_frames(&self) -> usize {
         self.frames.len()
     }
 
@@ -113,7 +113,7 @@ impl Arena {
     /// Returns the number of frames that hold a page or are about to.
     pub(super) fn used(&self) -> usize {
         let free = self.free.lock().len();
-        self.most().saturating_sub(free + self.given_back.load(Ordering::Relaxed))
+        self.max_frames().saturating_sub(free + self.given_back.load(Ordering::Relaxed))
     }
 
     /// Clears all reference bits and returns how many were set. Eviction then prefers frames that have not been used since.
@@ -144,7 +144,7 @@ impl Arena {
     }
 
     /// Claims the free frames beyond the current size.
-    pub(super) fn claim_free_behind(&self) -> Vec<Claimed<'_>> {
+    pub(super) fn claim_excess_free_frames(&self) -> Vec<Claimed<'_>> {
         let len = self.len();
         let behind: Vec<u32> = self.free.lock().extract_if(.., |n| *n as usize >= len).collect();
         let claim = |n| {
@@ -193,7 +193,7 @@ impl Arena {
     }
 
     fn at(&self, n: u32) -> *mut [u8; PAGE_SIZE] {
-        debug_assert!((n as usize) < self.most());
+        debug_assert!((n as usize) < self.max_frames());
         // SAFETY: every `n` in use indexes `frames`, and the mapping is `frames.len() * PAGE_SIZE` bytes long.
         unsafe { self.base.add(n as usize * PAGE_SIZE).cast() }
     }
@@ -207,7 +207,7 @@ impl Arena {
     }
 
     /// Whether frame `n` holds a bulk-read page.
-    pub(super) fn is_guest(&self, n: u32) -> bool {
+    pub(super) fn is_bulk_read(&self, n: u32) -> bool {
         self.frame(n).guest.load(Ordering::Relaxed) > 0
     }
 
@@ -384,7 +384,7 @@ impl Shared<'_> {
     /// Returns the page id if this is a bulk-read page.
     pub(super) fn guest(&self) -> Option<PageId> {
         let Pinned { arena, frame } = &self.pinned;
-        if arena.is_guest(*frame) { arena.page_of(*frame) } else { None }
+        if arena.is_bulk_read(*frame) { arena.page_of(*frame) } else { None }
     }
 }
 
@@ -453,7 +453,7 @@ impl<'a> Claimed<'a> {
     }
 
     /// Marks the frame as holding a bulk-read page.
-    pub(super) fn for_guest(self) -> Claimed<'a> {
+    pub(super) fn for_bulk_read(self) -> Claimed<'a> {
         self.arena.frame(self.frame).guest.store(1, Ordering::Relaxed);
         self
     }

@@ -9,17 +9,17 @@
 //! its last pass. Scans of a table up to about five times the cache size thus find cached as much as fits, and unused pages make
 //! room for it within a few scans.
 
-use super::fetch::PATIENCE_WITH_PINS;
+use super::fetch::FRAME_WAIT_WITH_PINS;
 use super::frame::Claimed;
-use super::pool::Spot;
+use super::pool::FrameLocation;
 use super::{BufferPool, StorageError};
 use crate::sync::Ordering;
 
 /// The number of consecutive pages that are treated alike, so that uncached pages are adjacent and can be read with few requests.
-const ROW: usize = 256;
+const PAGES_PER_GROUP: usize = 256;
 /// The clock hand advances during only one in this many groups of pages. A full turn within one scan would evict pages that the
 /// next scan needs.
-const ROWS: usize = 4;
+const GROUPS_PER_CLOCK_ADVANCE: usize = 4;
 
 impl BufferPool {
     /// Whether a scan of this many pages is too large to cache, meaning more than three quarters of the frames.
@@ -30,25 +30,28 @@ impl BufferPool {
 
     /// Claims a frame for a page of a scan that is too large for the cache.
     pub(super) async fn claim_for_scan(&self) -> Result<Claimed<'_>, StorageError> {
-        let has_room = self.arena.free() > self.lent.load(Ordering::Relaxed);
+        let has_room = self.arena.free() > self.bulk_read_free_frames.load(Ordering::Relaxed);
         let stays = if has_room { self.arena.claim_free() } else { None };
         if let Some(claimed) = stays.or_else(|| self.claim_in_passing()) {
             return Ok(claimed);
         }
         if let Some(claimed) = self.arena.claim_free() {
-            let _ = self.lent.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |lent| lent.checked_sub(1));
-            return Ok(claimed.for_guest());
+            let _ = self
+                .bulk_read_free_frames
+                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |lent| lent.checked_sub(1));
+            return Ok(claimed.for_bulk_read());
         }
         match self.claim_near() {
-            Some(claimed) => Ok(claimed.for_guest()),
-            None => Ok(self.claim_frame(PATIENCE_WITH_PINS).await?.for_guest()),
+            Some(claimed) => Ok(claimed.for_bulk_read()),
+            None => Ok(self.claim_frame(FRAME_WAIT_WITH_PINS).await?.for_bulk_read()),
         }
     }
 
     /// Returns how many of a large scan's `pages` missing pages can stay in the cache. The clock hand advances as if all were
     /// read.
     pub(super) fn room_for_scan(&self, pages: usize) -> usize {
-        let promised = self.lent.load(Ordering::Relaxed) + self.ahead.load(Ordering::Relaxed);
+        let promised = self.bulk_read_free_frames.load(Ordering::Relaxed)
+            + self.prefetches_in_flight.load(Ordering::Relaxed);
         let room = || self.arena.free().saturating_sub(promised).min(pages);
         (room()..pages).for_each(|_| drop(self.claim_in_passing()));
         room()
@@ -56,17 +59,18 @@ impl BufferPool {
 
     /// Occasionally claims the frame at the clock hand, if its page is unused.
     fn claim_in_passing(&self) -> Option<Claimed<'_>> {
-        let may_move = (self.passed_by.fetch_add(1, Ordering::Relaxed) / ROW).is_multiple_of(ROWS);
-        may_move.then(|| self.claim_at_hand()).flatten()
+        let may_move = (self.bulk_read_pages.fetch_add(1, Ordering::Relaxed) / PAGES_PER_GROUP)
+            .is_multiple_of(GROUPS_PER_CLOCK_ADVANCE);
+        may_move.then(|| self.claim_at_clock_hand()).flatten()
     }
 
     /// Reports that a scan is done with a page. If it is a bulk-read page, its frame is freed for the next one.
-    pub fn let_go(&self, spot: Spot) {
+    pub fn let_go(&self, spot: FrameLocation) {
         if self.arena.page_of(spot.frame) == Some(spot.page)
-            && self.arena.is_guest(spot.frame)
+            && self.arena.is_bulk_read(spot.frame)
             && let Ok(Some(freed)) = self.try_evict(spot.frame, self.store.storable())
         {
-            self.lent.fetch_add(1, Ordering::Relaxed);
+            self.bulk_read_free_frames.fetch_add(1, Ordering::Relaxed);
             drop(freed);
         }
     }

@@ -12,13 +12,13 @@ use crate::sync::{AtomicU32, Ordering};
 const NONE: u32 = 0;
 
 /// The fingerprints of recently evicted pages.
-pub(super) struct Left {
+pub(super) struct GhostList {
     marks: Box<[AtomicU32]>,
 }
 
-impl Left {
-    pub(super) fn new(frames: usize) -> Left {
-        Left { marks: (0..frames.max(1)).map(|_| AtomicU32::new(NONE)).collect() }
+impl GhostList {
+    pub(super) fn new(frames: usize) -> GhostList {
+        GhostList { marks: (0..frames.max(1)).map(|_| AtomicU32::new(NONE)).collect() }
     }
 
     fn place(&self, page: PageId) -> (&AtomicU32, u32) {
@@ -28,7 +28,7 @@ impl Left {
     }
 
     /// Records that the page was evicted.
-    pub(super) fn note(&self, page: PageId) {
+    pub(super) fn record_eviction(&self, page: PageId) {
         let (place, mark) = self.place(page);
         place.store(mark, Ordering::Relaxed);
     }

@@ -36,10 +36,10 @@ mod table;
 mod tests;
 
 pub use error::StorageError;
-pub use excerpts::Ordered;
+pub use excerpts::PendingFilteredPages;
 pub(crate) use frame::Exclusive;
 pub use metrics::PoolStats;
 pub(crate) use pool::Wait;
-pub use pool::{BufferPool, Pin, ReadGuard, Spot};
+pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};
 pub(crate) use run::LogSpace;
 pub use step::{Step, Stop};

@@ -13,7 +13,7 @@ use sextant_volume::LogStore;
 
 use super::frame::{self, Arena, Claimed, Exclusive, Pinned, Shared};
 use super::hints::FrameHints;
-use super::left::Left;
+use super::left::GhostList;
 use super::size::Size;
 use super::table::PageTable;
 use super::{PoolStats, Step, Stop, StorageError, metrics};
@@ -33,13 +33,13 @@ pub struct BufferPool {
     pub(super) arena: Arena,
     /// The progress of a resize. See [`BufferPool::resize`].
     pub(super) size: Mutex<Size>,
-    pub(super) left: Left,
+    pub(super) left: GhostList,
     /// The number of pages with a prefetch in flight. See [`BufferPool::read_ahead`].
-    pub(super) ahead: AtomicUsize,
+    pub(super) prefetches_in_flight: AtomicUsize,
     /// The number of free frames returned by bulk reads (see `guests`). `passed_by` counts the pages read by scans that are too
     /// large for the cache.
-    pub(super) lent: AtomicUsize,
-    pub(super) passed_by: AtomicUsize,
+    pub(super) bulk_read_free_frames: AtomicUsize,
+    pub(super) bulk_read_pages: AtomicUsize,
     pub(super) table: PageTable,
     pub(super) hints: FrameHints,
     hand: AtomicUsize,
@@ -85,13 +85,13 @@ pub struct ReadGuard<'a> {
 
 impl ReadGuard<'_> {
     /// Returns the page's current location in the cache.
-    pub(crate) fn spot(&self, page: PageId) -> Spot {
-        Spot { page, frame: self.shared.frame() }
+    pub(crate) fn location(&self, page: PageId) -> FrameLocation {
+        FrameLocation { page, frame: self.shared.frame() }
     }
 
     /// Returns the page's location if it is a bulk-read page, for passing to [`BufferPool::let_go`].
-    pub(crate) fn guest(&self) -> Option<Spot> {
-        self.shared.guest().map(|page| self.spot(page))
+    pub(crate) fn bulk_read_location(&self) -> Option<FrameLocation> {
+        self.shared.guest().map(|page| self.location(page))
     }
 }
 
@@ -106,7 +106,7 @@ impl Deref for ReadGuard<'_> {
 
 /// A page and the frame in which it was last seen, and most likely still is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Spot {
+pub struct FrameLocation {
     pub(crate) page: PageId,
     pub(super) frame: u32,
 }
@@ -148,10 +148,10 @@ impl BufferPool {
             store,
             arena: Arena::new(frames)?,
             size: Mutex::new(Size::of(frames)),
-            left: Left::new(frames),
-            ahead: AtomicUsize::new(0),
-            lent: AtomicUsize::new(0),
-            passed_by: AtomicUsize::new(0),
+            left: GhostList::new(frames),
+            prefetches_in_flight: AtomicUsize::new(0),
+            bulk_read_free_frames: AtomicUsize::new(0),
+            bulk_read_pages: AtomicUsize::new(0),
             table: PageTable::new(),
             hints: FrameHints::new(frames),
             hand: AtomicUsize::new(0),
@@ -167,7 +167,7 @@ impl BufferPool {
     /// so no fetch can be in flight.
     #[must_use]
     pub fn moved_to(self, store: Arc<dyn LogStore>) -> Arc<BufferPool> {
-        let hints = FrameHints::new(self.arena.most());
+        let hints = FrameHints::new(self.arena.max_frames());
         let (begins, ensured) = (store.begins(), AtomicU64::new(0));
         let pool = Arc::new(BufferPool { store, begins, hints, ensured, ..self });
         metrics::watch(&pool);
@@ -211,7 +211,7 @@ impl BufferPool {
     }
 
     /// Reads a page from its last known frame, or returns `None` if it is no longer there.
-    pub(crate) fn read_at(&self, spot: Spot) -> Option<ReadGuard<'_>> {
+    pub(crate) fn read_at(&self, spot: FrameLocation) -> Option<ReadGuard<'_>> {
         let (page, pinned) = self.arena.pin_unmapped(spot.frame)?;
         (page == spot.page).then(|| ReadGuard { shared: pinned.read() })
     }
@@ -235,7 +235,7 @@ impl BufferPool {
     }
 
     /// Records that a search with this hash ended at `page`. The caller must keep the page's tree from being freed.
-    pub(crate) fn leave_hint(&self, hash: u64, page: &ReadGuard<'_>) {
+    pub(crate) fn set_hint(&self, hash: u64, page: &ReadGuard<'_>) {
         self.hints.set(hash, page.shared.frame());
     }
 
@@ -257,7 +257,7 @@ impl BufferPool {
     }
 
     /// Like [`BufferPool::read`], but with a timeout, for callers that already hold latches.
-    pub(crate) fn read_impatiently(&self, page: PageId) -> Step<ReadGuard<'_>> {
+    pub(crate) fn read_with_timeout(&self, page: PageId) -> Step<ReadGuard<'_>> {
         let shared = self.pin(page)?.read_within(|| self.patience());
         Ok(ReadGuard { shared: shared.ok_or_else(|| self.contended(page))? })
     }
@@ -349,7 +349,7 @@ impl BufferPool {
     }
 
     /// Claims the frame at the clock hand, if its page is evictable and was not used since the hand's last pass.
-    pub(super) fn claim_at_hand(&self) -> Option<Claimed<'_>> {
+    pub(super) fn claim_at_clock_hand(&self) -> Option<Claimed<'_>> {
         let frame = self.next_frame();
         if self.arena.is_idle(frame) { self.try_evict(frame, self.store.storable()).ok()? } else { None }
     }
@@ -385,7 +385,7 @@ impl BufferPool {
             return Err(lsn);
         }
         shard.frames.remove(&id);
-        self.left.note(id);
+        self.left.record_eviction(id);
         Counters::add(&self.counters.evictions, 1);
         Ok(Some(claimed))
     }

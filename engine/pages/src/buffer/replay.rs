@@ -16,11 +16,11 @@ use super::pool::Wait;
 use super::{BufferPool, Stop, StorageError};
 
 /// The maximum log bytes buffered for one fetch. Beyond that, the fetch restarts at a later read point.
-const BESIDE_MAX: usize = 64 * 1024;
+const BUFFERED_BYTES_MAX: usize = 64 * 1024;
 
 /// The log records for a page that arrived while the page was being fetched.
 #[derive(Default)]
-pub(super) struct Beside {
+pub(super) struct BufferedRecords {
     changes: Vec<Change>,
     bytes: usize,
     is_full: bool,
@@ -43,10 +43,10 @@ pub(super) enum Fetched {
     Again,
 }
 
-impl Beside {
+impl BufferedRecords {
     fn add(&mut self, record: &Record<'_>) {
         self.bytes += record.patches.len();
-        if self.is_full || self.bytes > BESIDE_MAX {
+        if self.is_full || self.bytes > BUFFERED_BYTES_MAX {
             self.is_full = true;
             return self.changes.clear();
         }
@@ -141,7 +141,7 @@ impl BufferPool {
                     Some(frame) => self.arena.pin(*frame),
                     None => {
                         if let Some(load) = shard.loading.get_mut(&record.page) {
-                            load.beside.add(record);
+                            load.buffered_records.add(record);
                         }
                         continue;
                     }

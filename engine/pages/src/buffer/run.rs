@@ -56,7 +56,7 @@ impl BufferPool {
                 Ok(value) => return Ok(value),
                 Err(stop) => stop,
             };
-            Box::pin(self.clear_the_way(stop, &mut pins)).await?;
+            Box::pin(self.resolve_stop(stop, &mut pins)).await?;
         }
     }
 
@@ -106,7 +106,7 @@ impl BufferPool {
             };
             match stop {
                 Stop::NeedLog(needed) => bytes = needed,
-                stop => Box::pin(self.clear_the_way(stop, &mut pins)).await?,
+                stop => Box::pin(self.resolve_stop(stop, &mut pins)).await?,
             }
         }
     }
@@ -125,7 +125,7 @@ impl BufferPool {
     }
 
     /// Resolves the condition that stopped a step, so that it can be retried.
-    async fn clear_the_way<'a>(&'a self, stop: Stop, pins: &mut Vec<Pin<'a>>) -> Result<(), StorageError> {
+    async fn resolve_stop<'a>(&'a self, stop: Stop, pins: &mut Vec<Pin<'a>>) -> Result<(), StorageError> {
         match stop {
             Stop::Missing(page) => self.fetch_for(page, pins).await,
             Stop::Contended(_) => {

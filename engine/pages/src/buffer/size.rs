@@ -36,12 +36,12 @@ impl BufferPool {
 
     /// Like [`BufferPool::resize`], with the size in frames.
     pub(crate) fn resize_to(&self, frames: usize) -> usize {
-        let frames = frames.clamp(1, self.arena.most());
+        let frames = frames.clamp(1, self.arena.max_frames());
         let mut size = self.size.lock();
         self.arena.set_len(frames);
         size.end = size.end.max(frames);
         if size.end > frames {
-            self.arena.give_back(self.arena.claim_free_behind());
+            self.arena.give_back(self.arena.claim_excess_free_frames());
         }
         let storable = self.store.storable();
         let mut parts = 0;

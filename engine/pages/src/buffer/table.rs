@@ -8,7 +8,7 @@ use sextant_redo::PageId;
 use tokio::sync::watch;
 
 use super::StorageError;
-use super::replay::Beside;
+use super::replay::BufferedRecords;
 use crate::sync::{Mutex, MutexGuard};
 
 /// A hasher that spreads consecutive page numbers over the bits that the map uses.
@@ -48,7 +48,7 @@ pub(super) struct Load {
     /// The channel to the waiters. It is created on first use, because most prefetched pages have no waiter.
     outcome: Option<watch::Sender<Outcome>>,
     /// On a replica, the page's log records that arrived during the fetch.
-    pub(super) beside: Beside,
+    pub(super) buffered_records: BufferedRecords,
 }
 
 impl Load {

@@ -1,20 +1,20 @@
 //! Syntax trees of expressions.
 
-use super::{At, FunctionCall, ObjectName, Operator, Query, TypeName, XmlFunction};
+use super::{FunctionCall, ObjectName, Operator, Query, SourcePosition, TypeName, XmlFunction};
 
 /// An expression with its source position.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Expr {
     pub kind: ExprKind,
     /// The position that errors point at: the operator, the function name, or the start of the literal.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 impl Expr {
     /// Returns the position of the expression's first token, ignoring opening parentheses. PostgreSQL uses this position for
     /// errors about the whole expression.
     #[must_use]
-    pub fn leftmost(&self) -> At {
+    pub fn leftmost(&self) -> SourcePosition {
         let mut expr = self;
         let mut at = self.at;
         loop {
@@ -224,7 +224,7 @@ pub enum Literal {
 pub struct Operation {
     pub op: Operator,
     /// The operator's source position.
-    pub at: At,
+    pub at: SourcePosition,
     pub right: Expr,
 }
 

@@ -1,6 +1,6 @@
 //! Syntax trees of function calls and window specifications.
 
-use super::{At, Expr, ObjectName, SortBy};
+use super::{Expr, ObjectName, SortBy, SourcePosition};
 
 /// A function call. Special SQL syntax is parsed into the function call that PostgreSQL uses for it, with `spelled` set:
 /// `EXTRACT(f FROM x)` is `pg_catalog.extract('f', x)`, and `x AT TIME ZONE z` is `pg_catalog.timezone(z, x)`.
@@ -33,7 +33,7 @@ pub struct Argument {
     pub name: Option<String>,
     pub value: Expr,
     /// The source position of the argument's start.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// The special SQL syntax in which a function call was written (PostgreSQL's COERCE_SQL_SYNTAX).
@@ -79,7 +79,7 @@ pub struct Window {
     /// The frame clause, if one was written.
     pub frame: Option<Frame>,
     /// The source position of the specification's start.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// A window frame clause.

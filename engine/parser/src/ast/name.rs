@@ -8,15 +8,15 @@ use super::Expr;
 ///
 /// All positions compare equal, so that comparing trees ignores them.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct At(pub u32);
+pub struct SourcePosition(pub u32);
 
-impl PartialEq for At {
-    fn eq(&self, _: &At) -> bool {
+impl PartialEq for SourcePosition {
+    fn eq(&self, _: &SourcePosition) -> bool {
         true
     }
 }
 
-impl Eq for At {}
+impl Eq for SourcePosition {}
 
 /// A name of up to three parts: `[database.][schema.]name`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct ObjectName {
     /// The parts of the name. There is always at least one.
     pub parts: Vec<String>,
     /// The source position of the name's start.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 impl ObjectName {

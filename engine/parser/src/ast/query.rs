@@ -1,6 +1,6 @@
 //! Syntax trees of queries: SELECT, VALUES, TABLE, set operations and WITH.
 
-use super::{At, Expr, FunctionCall, ObjectName, Persistence, Statement, TypeName, Window};
+use super::{Expr, FunctionCall, ObjectName, Persistence, SourcePosition, Statement, TypeName, Window};
 
 /// A query body with the clauses that apply to its whole result.
 #[derive(Debug, Clone, PartialEq)]
@@ -17,7 +17,7 @@ pub struct Query {
     /// Row-locking clauses such as FOR UPDATE.
     pub locking: Vec<LockingClause>,
     /// The source position of the first token.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// The part of a query that produces rows.
@@ -151,7 +151,7 @@ pub struct LockingClause {
     /// The behaviour when a row is locked by another transaction.
     pub wait: LockWait,
     /// The source position of the first token.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// Row lock modes, weakest first.
@@ -182,7 +182,7 @@ pub struct With {
     pub recursive: bool,
     pub queries: Vec<CommonTable>,
     /// The source position of the first token.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// A common table expression (CTE): one query of a WITH clause.
@@ -200,7 +200,7 @@ pub struct CommonTable {
     /// The CYCLE clause.
     pub cycle: Option<Cycle>,
     /// The source position of the name.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// The clause `SEARCH {BREADTH | DEPTH} FIRST BY columns SET column` of a recursive CTE.
@@ -213,7 +213,7 @@ pub struct Search {
     /// The name of the sequence column, given after SET.
     pub sequence: String,
     /// The source position of the first token.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// CYCLE columns SET mark [TO value DEFAULT value] USING path.
@@ -228,7 +228,7 @@ pub struct Cycle {
     /// The name of the path column, given after USING.
     pub path: String,
     /// The source position of the first token.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// An item of FROM.
@@ -265,7 +265,7 @@ pub enum FromItem {
         /// The subquery's alias, which PostgreSQL 15 requires.
         alias: Option<Alias>,
         /// The source position of the first token.
-        at: At,
+        at: SourcePosition,
     },
     Join {
         kind: JoinKind,
@@ -276,7 +276,7 @@ pub enum FromItem {
         /// `(a JOIN b) AS x`.
         alias: Option<Alias>,
         /// The source position of the JOIN.
-        at: At,
+        at: SourcePosition,
     },
 }
 

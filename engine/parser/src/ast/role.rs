@@ -1,12 +1,12 @@
 //! Syntax trees for roles, privileges and databases.
 
-use super::{At, DefinitionOption, ObjectKind, ObjectReference, SetVariable};
+use super::{DefinitionOption, ObjectKind, ObjectReference, SetVariable, SourcePosition};
 
 /// A role specification: a name, or a keyword such as CURRENT_USER.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum RoleName {
-    Name(String, At),
+    Name(String, SourcePosition),
     CurrentRole,
     CurrentUser,
     SessionUser,

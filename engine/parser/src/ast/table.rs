@@ -1,7 +1,8 @@
 //! Syntax trees of CREATE TABLE: columns, constraints and partitions.
 
 use super::{
-    At, Execute, Expr, IndexColumn, ObjectName, Operator, Query, SequenceOption, SourceText, TypeName,
+    Execute, Expr, IndexColumn, ObjectName, Operator, Query, SequenceOption, SourcePosition, SourceText,
+    TypeName,
 };
 
 /// The persistence of a relation.
@@ -20,7 +21,7 @@ pub struct DefinitionOption {
     pub name: String,
     pub value: Option<OptionValue>,
     /// The source position of the name.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// The value of an option.
@@ -118,7 +119,7 @@ pub struct ColumnDefinition {
     pub collation: Option<ObjectName>,
     pub constraints: Vec<ColumnConstraint>,
     /// The source position of the name.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// A constraint of one column.
@@ -130,7 +131,7 @@ pub struct ColumnConstraint {
     /// The DEFERRABLE, INITIALLY and NOT VALID attributes.
     pub timing: ConstraintTiming,
     /// The source position of the first token.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// The kind of a column constraint.
@@ -194,7 +195,7 @@ pub struct TableConstraint {
     /// The DEFERRABLE, INITIALLY and NOT VALID attributes.
     pub timing: ConstraintTiming,
     /// The source position of the first token.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// The kind of a table constraint.
@@ -281,7 +282,7 @@ pub struct PartitionBy {
     /// The partition key: columns or expressions, each with its collation and operator class.
     pub columns: Vec<IndexColumn>,
     /// The source position of the first token.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// A partition bound: FOR VALUES or DEFAULT.

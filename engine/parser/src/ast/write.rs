@@ -1,6 +1,8 @@
 //! Syntax trees of INSERT, UPDATE, DELETE and MERGE.
 
-use super::{Alias, At, Expr, FromItem, ObjectName, Query, RelationName, Subscript, Target, With};
+use super::{
+    Alias, Expr, FromItem, ObjectName, Query, RelationName, SourcePosition, Subscript, Target, With,
+};
 
 /// The syntax tree of INSERT.
 #[derive(Debug, Clone, PartialEq)]
@@ -28,7 +30,7 @@ pub struct ColumnTarget {
     /// The subscripts and field selections after the column name, as in `a[1].field`.
     pub path: Vec<PathStep>,
     /// The source position.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// A subscript or field selection in an assignment target.
@@ -50,7 +52,7 @@ pub struct OnConflict {
     /// DO UPDATE; `None` for DO NOTHING.
     pub update: Option<ConflictUpdate>,
     /// The source position of the first token.
-    pub at: At,
+    pub at: SourcePosition,
 }
 
 /// The conflict target of ON CONFLICT, which selects the arbiter indexes.

@@ -1,16 +1,16 @@
 //! The parser's state: a cursor over the token list, with helpers for lookahead, errors and the nesting limit.
 
-use crate::ast::At;
-use crate::error::{Refusal, SyntaxError, SyntaxErrorCode};
+use crate::ast::SourcePosition;
+use crate::error::{BoxedSyntaxError, SyntaxError, SyntaxErrorCode};
 pub(crate) use crate::lexer::{Sign, TokenKind, keywords::Keyword};
 use crate::lexer::{Token, Tokens};
 
 /// The result of parsing part of a statement.
-pub(crate) type Parse<T> = Result<T, Refusal>;
+pub(crate) type Parse<T> = Result<T, BoxedSyntaxError>;
 
 /// The maximum nesting depth of a statement. Each recursive construct counts one level per KiB of stack that it uses: two for
 /// operands after an operator and for arguments, more for queries. `tests/depth.rs` checks the resulting stack bound.
-const DEEPEST: u32 = 1000;
+const MAX_DEPTH: u32 = 1000;
 
 /// A recursive-descent parser over one SQL text.
 pub(crate) struct Parser<'a> {
@@ -24,12 +24,12 @@ pub(crate) struct Parser<'a> {
     /// The depth of the deepest node in the subtree that [`Parser::wrap`] would push down.
     lowest: u32,
     /// The first deferred error; see [`Parser::refuse_later`].
-    pub(crate) later: Option<Refusal>,
+    pub(crate) deferred_error: Option<BoxedSyntaxError>,
 }
 
 /// The state saved by [`Parser::enter`] and restored by [`Parser::leave`].
 #[must_use]
-pub(crate) struct Beside {
+pub(crate) struct SavedDepth {
     /// The depth of the deepest node parsed so far on the enclosing level.
     lowest: u32,
     /// The number of levels that were entered.
@@ -39,7 +39,14 @@ pub(crate) struct Beside {
 impl<'a> Parser<'a> {
     /// Tokenizes `text` and positions the parser at its first token.
     pub(crate) fn new(text: &'a str, backslashes: bool) -> Parser<'a> {
-        Parser { text, tokens: Tokens::of(text, backslashes), next: 0, depth: 0, lowest: 0, later: None }
+        Parser {
+            text,
+            tokens: Tokens::tokenize(text, backslashes),
+            next: 0,
+            depth: 0,
+            lowest: 0,
+            deferred_error: None,
+        }
     }
 
     /// Returns the next token without consuming it.
@@ -156,8 +163,8 @@ impl<'a> Parser<'a> {
     }
 
     /// Returns the source position of the next token.
-    pub(crate) fn at(&self) -> At {
-        At(self.token().start)
+    pub(crate) fn next_token_position(&self) -> SourcePosition {
+        SourcePosition(self.token().start)
     }
 
     /// Returns the number of tokens consumed so far.
@@ -166,23 +173,23 @@ impl<'a> Parser<'a> {
     }
 
     /// Returns the source position of the already consumed token with index `token`.
-    pub(super) fn place(&self, token: usize) -> At {
-        At(self.tokens.list[token].start)
+    pub(super) fn token_position(&self, token: usize) -> SourcePosition {
+        SourcePosition(self.tokens.list[token].start)
     }
 
     /// Returns the source text from `start` to the end of the last consumed token.
-    pub(crate) fn text_from(&self, start: At) -> &'a str {
+    pub(crate) fn text_from(&self, start: SourcePosition) -> &'a str {
         let end = self.next.checked_sub(1).map_or(0, |last| self.tokens.list[last].end);
         &self.text[start.0 as usize..end.max(start.0) as usize]
     }
 
     /// Returns a syntax error for the next token: `syntax error at or near "x"` or `syntax error at end of input`.
-    pub(crate) fn unexpected(&self) -> Refusal {
-        self.refuse_here("syntax error")
+    pub(crate) fn unexpected(&self) -> BoxedSyntaxError {
+        self.error_at_next_token("syntax error")
     }
 
     /// Returns the error `message`, followed by "at or near" the next token.
-    pub(crate) fn refuse_here(&self, message: &str) -> Refusal {
+    pub(crate) fn error_at_next_token(&self, message: &str) -> BoxedSyntaxError {
         let token = self.token();
         // PostgreSQL looks one token ahead after NOT, NULLS and WITH, so a lexer error in that token is reported first.
         let peeks = self.is(Keyword::Not) || self.is(Keyword::Nulls) || self.is(Keyword::With);
@@ -195,7 +202,7 @@ impl<'a> Parser<'a> {
 
     /// Returns a syntax error with a custom message at an earlier position. A lexer error in the next token takes precedence,
     /// because PostgreSQL has already scanned that token.
-    pub(crate) fn refuse(&self, message: impl Into<String>, at: At) -> Refusal {
+    pub(crate) fn error_at(&self, message: impl Into<String>, at: SourcePosition) -> BoxedSyntaxError {
         match &self.tokens.error {
             Some(error) if self.kind() == TokenKind::Invalid => error.clone(),
             _ => SyntaxError::at(message, at.0 as usize),
@@ -203,13 +210,13 @@ impl<'a> Parser<'a> {
     }
 
     /// Records an error that PostgreSQL raises after parsing. It is reported only if the text has no other error.
-    pub(crate) fn refuse_later(&mut self, error: Refusal) {
-        self.later.get_or_insert(error);
+    pub(crate) fn defer_error(&mut self, error: BoxedSyntaxError) {
+        self.deferred_error.get_or_insert(error);
     }
 
     /// Returns a 0A000 error for syntax that PostgreSQL 15 parses but does not implement.
-    pub(crate) fn unsupported(&self, message: &str, at: At) -> Refusal {
-        let mut error = self.refuse(message, at);
+    pub(crate) fn unsupported(&self, message: &str, at: SourcePosition) -> BoxedSyntaxError {
+        let mut error = self.error_at(message, at);
         error.code = SyntaxErrorCode::Unsupported;
         error
     }
@@ -246,31 +253,31 @@ impl<'a> Parser<'a> {
 
     /// Increases the nesting depth by `levels`, until the result is passed to [`Parser::leave`]. Unlike [`Parser::nested`], this
     /// adds no stack frame.
-    pub(crate) fn enter(&mut self, levels: u32) -> Parse<Beside> {
+    pub(crate) fn enter(&mut self, levels: u32) -> Parse<SavedDepth> {
         self.depth += levels;
         self.check_depth(self.depth)?;
-        Ok(Beside { lowest: std::mem::replace(&mut self.lowest, self.depth), levels })
+        Ok(SavedDepth { lowest: std::mem::replace(&mut self.lowest, self.depth), levels })
     }
 
     /// Restores the nesting depth saved by [`Parser::enter`].
-    pub(crate) fn leave(&mut self, beside: Beside) {
+    pub(crate) fn leave(&mut self, beside: SavedDepth) {
         self.lowest = self.lowest.max(beside.lowest);
         self.depth -= beside.levels;
     }
 
     /// Records that the subtree parsed on this level becomes the child of a new node, and checks the depth limit.
-    pub(crate) fn wrap(&mut self) -> Parse<()> {
+    pub(crate) fn deepen_subtree(&mut self) -> Parse<()> {
         self.lowest += 1;
         self.check_depth(self.lowest)
     }
 
     /// Fails with 54001 if `depth` exceeds the nesting limit.
     fn check_depth(&self, depth: u32) -> Parse<()> {
-        if depth <= DEEPEST { Ok(()) } else { Err(Self::too_deep()) }
+        if depth <= MAX_DEPTH { Ok(()) } else { Err(Self::too_deep()) }
     }
 
     #[cold]
-    fn too_deep() -> Refusal {
+    fn too_deep() -> BoxedSyntaxError {
         let mut error = SyntaxError::new("stack depth limit exceeded", SyntaxErrorCode::TooComplex);
         error.hint = Some("Reduce the nesting of expressions and subqueries in the statement.".to_owned());
         error

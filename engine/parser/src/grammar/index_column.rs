@@ -39,7 +39,7 @@ impl Parser<'_> {
         if is_call || !self.is_identifier() {
             return self.function_expression();
         }
-        let at = self.at();
+        let at = self.next_token_position();
         Ok(Expr { kind: ExprKind::Column(vec![self.identifier()?]), at })
     }
 }

@@ -51,14 +51,14 @@ impl Parser<'_> {
     pub(crate) fn is_name_of(&self, ahead: usize, allowed: impl Fn(K) -> bool) -> bool {
         match self.kind_at(ahead) {
             TokenKind::Identifier | TokenKind::QuotedIdentifier => true,
-            TokenKind::Keyword(word) => allowed(word) && !self.is_bound_to_successor(ahead, word),
+            TokenKind::Keyword(word) => allowed(word) && !self.is_lookahead_keyword(ahead, word),
             _ => false,
         }
     }
 
     /// Whether the token at lookahead `ahead` is `word` and the next token turns it into one of PostgreSQL's lookahead tokens
     /// NOT_LA, NULLS_LA or WITH_LA. These cannot be names.
-    pub(super) fn is_bound_to_successor(&self, ahead: usize, word: K) -> bool {
+    pub(super) fn is_lookahead_keyword(&self, ahead: usize, word: K) -> bool {
         let successors: &[K] = match word {
             _ if !self.is_at(ahead, word) => return false,
             K::Not => &[K::Between, K::In, K::Like, K::Ilike, K::Similar],
@@ -86,7 +86,7 @@ impl Parser<'_> {
 
     /// Parses a possibly qualified name such as `a.b.c` (any_name).
     pub(crate) fn object_name(&mut self) -> Parse<ObjectName> {
-        let at = self.at();
+        let at = self.next_token_position();
         let mut parts = vec![self.identifier()?];
         while self.eat_sign(Sign::Dot) {
             parts.push(self.column_label()?);
@@ -100,7 +100,7 @@ impl Parser<'_> {
         if name.parts.len() > 3 {
             let written = name.parts.join(".");
             let message = format!("improper qualified name (too many dotted names): {written}");
-            return Err(self.refuse(message, name.at));
+            return Err(self.error_at(message, name.at));
         }
         Ok(name)
     }
@@ -108,7 +108,7 @@ impl Parser<'_> {
     /// Parses a dotted name where PostgreSQL's grammar also consumes subscripts and `.*` before rejecting them (ColId
     /// indirection).
     pub(crate) fn indirect_name(&mut self) -> Parse<ObjectName> {
-        let at = self.at();
+        let at = self.next_token_position();
         let mut parts = vec![self.identifier()?];
         let mut is_name = true;
         while self.is_sign(Sign::Dot) || self.is_sign(Sign::LeftBracket) {

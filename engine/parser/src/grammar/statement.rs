@@ -31,7 +31,7 @@ impl Parser<'_> {
             Some(K::Update) => Statement::Update(Box::new(self.update(with)?)),
             Some(K::Delete) => Statement::Delete(Box::new(self.delete(with)?)),
             Some(K::Merge) => Statement::Merge(Box::new(self.merge(with)?)),
-            _ => Statement::Query(self.query_behind(with)?),
+            _ => Statement::Query(self.query_after_with(with)?),
         };
         self.leave(beside);
         Ok(statement)

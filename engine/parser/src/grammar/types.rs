@@ -1,7 +1,7 @@
 //! Parses type names (Typename). Types spelled with keywords are mapped to their catalog names.
 
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
-use crate::ast::{At, Expr, ExprKind, IntervalFields, Literal, ObjectName, TypeName};
+use crate::ast::{Expr, ExprKind, IntervalFields, Literal, ObjectName, SourcePosition, TypeName};
 use crate::error::SyntaxErrorCode;
 
 impl Parser<'_> {
@@ -57,7 +57,7 @@ impl Parser<'_> {
 
     /// Parses a possibly qualified type name that is not spelled with type keywords.
     fn generic_type_name(&mut self) -> Parse<ObjectName> {
-        let at = self.at();
+        let at = self.next_token_position();
         let mut parts = vec![self.type_function_name()?];
         while self.eat_sign(Sign::Dot) {
             parts.push(self.column_label()?);
@@ -73,7 +73,7 @@ impl Parser<'_> {
     /// Parses a type spelled with keywords, except INTERVAL, or returns `None` if none follows. CHAR gets no default length here,
     /// because typed constants must not have one (ConstTypename).
     pub(super) fn keyword_type(&mut self) -> Parse<Option<TypeName>> {
-        let at = self.at();
+        let at = self.next_token_position();
         let Some(word) = self.keyword() else { return Ok(None) };
         let name = match word {
             K::Int | K::Integer => "int4",
@@ -105,16 +105,16 @@ impl Parser<'_> {
 
     /// Parses `float` or `float(p)`. The precision in bits selects `float4` or `float8`.
     fn float_type(&mut self) -> Parse<TypeName> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect(K::Float)?;
         if !self.eat_sign(Sign::LeftParen) {
             return Ok(system_type("float8", at));
         }
-        let place = self.at();
+        let place = self.next_token_position();
         let bits = self.integer()?;
         self.expect_sign(Sign::RightParen)?;
         let refuse = |message| {
-            let mut error = self.refuse(message, place);
+            let mut error = self.error_at(message, place);
             error.code = SyntaxErrorCode::Other("22023");
             error
         };
@@ -128,7 +128,7 @@ impl Parser<'_> {
 
     /// Parses `bit`, `bit(3)` or `bit varying`.
     fn bit_type(&mut self) -> Parse<TypeName> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect(K::Bit)?;
         let varying = self.eat(K::Varying);
         let modifiers = self.type_modifiers()?;
@@ -137,7 +137,7 @@ impl Parser<'_> {
 
     /// Parses `char(3)`, `varchar`, `national character varying(3)`.
     fn character_type(&mut self) -> Parse<TypeName> {
-        let at = self.at();
+        let at = self.next_token_position();
         let varying = if self.eat(K::Varchar) {
             true
         } else {
@@ -154,10 +154,10 @@ impl Parser<'_> {
 
     /// Parses `timestamp(3) with time zone`.
     fn time_type(&mut self, without_zone: &str, with_zone: &str) -> Parse<TypeName> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.advance();
         let modifiers = self.precision()?;
-        let zone = self.is_bound_to_successor(0, K::With);
+        let zone = self.is_lookahead_keyword(0, K::With);
         if zone || self.is(K::Without) {
             self.advance();
             self.expect_all(&[K::Time, K::Zone])?;
@@ -167,7 +167,7 @@ impl Parser<'_> {
 
     /// Parses `interval`, `interval(3)`.
     pub(super) fn interval_type(&mut self) -> Parse<TypeName> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect(K::Interval)?;
         let modifiers = self.precision()?;
         Ok(TypeName { modifiers, ..system_type("interval", at) })
@@ -216,7 +216,7 @@ impl Parser<'_> {
         if !self.eat_sign(Sign::LeftParen) {
             return Ok(Vec::new());
         }
-        let at = self.at();
+        let at = self.next_token_position();
         let digits = self.integer()?;
         self.expect_sign(Sign::RightParen)?;
         Ok(vec![integer_literal(digits, at)])
@@ -237,7 +237,7 @@ impl Parser<'_> {
             }
             K::National => self.is_at(1, K::Character) || self.is_at(1, K::Char),
             K::Timestamp | K::Time => {
-                let zone = self.is_bound_to_successor(1, K::With) || self.is_at(1, K::Without);
+                let zone = self.is_lookahead_keyword(1, K::With) || self.is_at(1, K::Without);
                 string_or_paren || zone
             }
             _ => false,
@@ -254,12 +254,12 @@ impl IntervalFields {
 }
 
 /// Builds the name of a type in `pg_catalog`.
-pub(super) fn system_type(name: &str, at: At) -> TypeName {
+pub(super) fn system_type(name: &str, at: SourcePosition) -> TypeName {
     plain_type(system_name(name, at))
 }
 
 /// Builds a name qualified with `pg_catalog`.
-pub(super) fn system_name(name: &str, at: At) -> ObjectName {
+pub(super) fn system_name(name: &str, at: SourcePosition) -> ObjectName {
     ObjectName { parts: vec!["pg_catalog".to_owned(), name.to_owned()], at }
 }
 
@@ -276,6 +276,6 @@ pub(super) fn plain_type(name: ObjectName) -> TypeName {
 }
 
 /// Builds an integer literal.
-pub(super) fn integer_literal(value: i32, at: At) -> Expr {
+pub(super) fn integer_literal(value: i32, at: SourcePosition) -> Expr {
     Expr { kind: ExprKind::Literal(Literal::Integer(value)), at }
 }

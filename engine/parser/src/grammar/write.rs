@@ -2,8 +2,8 @@
 
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::ast::{
-    Alias, Assignment, At, ColumnTarget, ConflictTarget, ConflictUpdate, Delete, Expr, ExprKind, FromItem,
-    Insert, OnConflict, PathStep, RelationName, Target, Update, With,
+    Alias, Assignment, ColumnTarget, ConflictTarget, ConflictUpdate, Delete, Expr, ExprKind, FromItem,
+    Insert, OnConflict, PathStep, RelationName, SourcePosition, Target, Update, With,
 };
 
 impl Parser<'_> {
@@ -50,14 +50,14 @@ impl Parser<'_> {
 
     /// Parses an assignment target such as `a` or `a[1].b` (set_target).
     fn column_target(&mut self) -> Parse<ColumnTarget> {
-        let at = self.at();
+        let at = self.next_token_position();
         let name = self.identifier()?;
         self.target_path(name, at)
     }
 
     /// Parses a PL/pgSQL assignment target, whose name can be any word or a parameter such as `$1`.
     pub(crate) fn variable_target(&mut self) -> Parse<ColumnTarget> {
-        let at = self.at();
+        let at = self.next_token_position();
         let name = match self.kind() {
             TokenKind::Parameter => {
                 let number = self.text_at(0).to_owned();
@@ -69,7 +69,7 @@ impl Parser<'_> {
         self.target_path(name, at)
     }
 
-    fn target_path(&mut self, name: String, at: At) -> Parse<ColumnTarget> {
+    fn target_path(&mut self, name: String, at: SourcePosition) -> Parse<ColumnTarget> {
         let mut path = Vec::new();
         loop {
             path.push(if self.is_sign(Sign::LeftBracket) {
@@ -83,7 +83,7 @@ impl Parser<'_> {
             });
         }
         if path.iter().rev().skip(1).any(|step| *step == PathStep::AllFields) {
-            return Err(self.refuse_here("improper use of \"*\""));
+            return Err(self.error_at_next_token("improper use of \"*\""));
         }
         Ok(ColumnTarget { name, path, at })
     }
@@ -103,7 +103,7 @@ impl Parser<'_> {
 
     /// Parses ON CONFLICT, if present (opt_on_conflict).
     fn on_conflict(&mut self) -> Parse<Option<OnConflict>> {
-        let at = self.at();
+        let at = self.next_token_position();
         if !self.eat(K::On) {
             return Ok(None);
         }
@@ -184,7 +184,7 @@ impl Parser<'_> {
             return self.where_clause();
         }
         self.advance();
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect_all(&[K::Current, K::Of])?;
         Ok(Some(Expr { kind: ExprKind::CurrentOf(self.identifier()?), at }))
     }

@@ -1,21 +1,21 @@
 //! Decodes escape sequences in strings and identifiers.
 
 use super::{Lexer, TokenKind, keywords::Keyword};
-use crate::error::{Refusal, SyntaxError, SyntaxErrorCode};
+use crate::error::{BoxedSyntaxError, SyntaxError, SyntaxErrorCode};
 
 /// The error message for an incomplete surrogate pair.
 const LONE_SURROGATE: &str = "invalid Unicode surrogate pair";
 
 impl Lexer<'_> {
     /// Returns the error for `U&'x'` when `standard_conforming_strings` is off.
-    pub(super) fn unsafe_unicode(&self, start: usize) -> Refusal {
+    pub(super) fn unsafe_unicode(&self, start: usize) -> BoxedSyntaxError {
         let mut error = SyntaxError::at("unsafe use of string constant with Unicode escapes", start);
         error.code = SyntaxErrorCode::Other("0A000");
         error
     }
 
     /// Scans an escape string such as `E'x\n'`, whose opening quote is at offset `open`.
-    pub(super) fn escaped_string(&mut self, start: usize, open: usize) -> Result<(), Refusal> {
+    pub(super) fn escaped_string(&mut self, start: usize, open: usize) -> Result<(), BoxedSyntaxError> {
         let mut value = Vec::new();
         let mut from = open + 1;
         loop {
@@ -41,7 +41,7 @@ impl Lexer<'_> {
     }
 
     /// Decodes the backslash escape at offset `at` into `value`. Returns the offset after it.
-    fn unescape(&self, at: usize, start: usize, value: &mut Vec<u8>) -> Result<usize, Refusal> {
+    fn unescape(&self, at: usize, start: usize, value: &mut Vec<u8>) -> Result<usize, BoxedSyntaxError> {
         let digits = |radix: u32, longest: usize| {
             let rest = &self.bytes[at + 2..];
             rest.iter().take(longest).take_while(|&&byte| char::from(byte).is_digit(radix)).count()
@@ -75,7 +75,7 @@ impl Lexer<'_> {
     }
 
     /// Decodes `\u0041`, `\U00000041` or a surrogate pair into `value`. Returns the offset after it.
-    fn unescape_code_point(&self, at: usize, value: &mut Vec<u8>) -> Result<usize, Refusal> {
+    fn unescape_code_point(&self, at: usize, value: &mut Vec<u8>) -> Result<usize, BoxedSyntaxError> {
         let (mut code, mut end) = self.code_point(at)?;
         let mut last = at;
         if is_high_surrogate(code) {
@@ -98,7 +98,7 @@ impl Lexer<'_> {
     }
 
     /// Returns the code point of `\u0041` or `\U00000041`, and the offset after it.
-    fn code_point(&self, at: usize) -> Result<(u32, usize), Refusal> {
+    fn code_point(&self, at: usize) -> Result<(u32, usize), BoxedSyntaxError> {
         let end = at + if self.byte(at + 1) == b'u' { 6 } else { 10 };
         let digits = self.text.get(at + 2..end).filter(|digits| is_hexadecimal(digits));
         let code = digits.and_then(|digits| u32::from_str_radix(digits, 16).ok());
@@ -111,7 +111,7 @@ impl Lexer<'_> {
     }
 
     /// Scans an optional UESCAPE clause and returns its escape character, by default a backslash.
-    pub(super) fn unicode_escape_character(&mut self) -> Result<u8, Refusal> {
+    pub(super) fn unicode_escape_character(&mut self) -> Result<u8, BoxedSyntaxError> {
         let word = self.skip_blank(self.at)?;
         let end = self.end_of_word(word);
         if Keyword::find(&self.text[word..end]) != Some(Keyword::Uescape) {
@@ -133,7 +133,12 @@ impl Lexer<'_> {
     }
 
     /// Decodes the contents of a `U&` string or identifier. `start` is the source offset of `raw`, for error positions.
-    pub(super) fn unescape_unicode(&self, raw: &str, escape: u8, start: usize) -> Result<String, Refusal> {
+    pub(super) fn unescape_unicode(
+        &self,
+        raw: &str,
+        escape: u8,
+        start: usize,
+    ) -> Result<String, BoxedSyntaxError> {
         let place = |at: usize| self.text.floor_char_boundary(start + at);
         let escape = char::from(escape);
         let mut value = String::with_capacity(raw.len());
@@ -198,7 +203,7 @@ fn join_surrogates(high: u32, low: u32) -> u32 {
 }
 
 /// Converts a decoded string to text. Octal and hexadecimal escapes can produce invalid UTF-8 or zero bytes, which are errors.
-fn into_text(value: Vec<u8>) -> Result<String, Refusal> {
+fn into_text(value: Vec<u8>) -> Result<String, BoxedSyntaxError> {
     let zero = value.iter().position(|&byte| byte == 0);
     let text = String::from_utf8(value);
     let bad = text.as_ref().err().map(|error| error.utf8_error().valid_up_to());

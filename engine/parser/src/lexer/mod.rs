@@ -15,7 +15,7 @@ pub use identifiers::truncate_identifier;
 pub(crate) use identifiers::{fold_identifier, is_identifier_part, is_identifier_start};
 pub(crate) use operators::Sign;
 
-use crate::error::{Refusal, SyntaxError, SyntaxErrorCode};
+use crate::error::{BoxedSyntaxError, SyntaxError, SyntaxErrorCode};
 use keywords::Keyword;
 
 /// A token and its byte range in the source.
@@ -71,12 +71,12 @@ pub(crate) struct Tokens {
     /// The decoded values of strings and identifiers that have escapes, doubled quotes or continuation lines.
     values: Vec<String>,
     /// The lexical error that stopped tokenizing, if any.
-    pub(crate) error: Option<Refusal>,
+    pub(crate) error: Option<BoxedSyntaxError>,
 }
 
 impl Tokens {
     /// Tokenizes `text`. If `backslashes` is set, plain strings also have escapes (`standard_conforming_strings` is off).
-    pub(crate) fn of(text: &str, backslashes: bool) -> Tokens {
+    pub(crate) fn tokenize(text: &str, backslashes: bool) -> Tokens {
         let mut tokens =
             Tokens { list: Vec::with_capacity(text.len() / 4 + 2), values: Vec::new(), error: None };
         if u32::try_from(text.len()).is_err() {
@@ -105,7 +105,7 @@ impl Tokens {
     }
 
     /// Ends the list with an `Invalid` token at offset `at` and records the error.
-    fn stop(&mut self, at: usize, error: Refusal) {
+    fn stop(&mut self, at: usize, error: BoxedSyntaxError) {
         self.error = Some(error);
         let at = u32::try_from(at).unwrap_or(u32::MAX);
         self.list.push(Token { kind: TokenKind::Invalid, start: at, end: at, value: 0 });
@@ -124,7 +124,7 @@ struct Lexer<'a> {
 
 impl Lexer<'_> {
     /// Scans the next token (or two, where PostgreSQL does). Returns false at the end of the input.
-    fn next(&mut self) -> Result<bool, Refusal> {
+    fn next(&mut self) -> Result<bool, BoxedSyntaxError> {
         self.at = self.skip_blank(self.at)?;
         let start = self.at;
         let Some(&first) = self.bytes.get(start) else {
@@ -191,7 +191,7 @@ impl Lexer<'_> {
     }
 
     /// Returns the first offset from `at` that is not in whitespace or a comment.
-    fn skip_blank(&self, mut at: usize) -> Result<usize, Refusal> {
+    fn skip_blank(&self, mut at: usize) -> Result<usize, BoxedSyntaxError> {
         loop {
             match self.byte(at) {
                 b' ' | b'\t' | b'\n' | b'\r' | 0x0c => at += 1,
@@ -209,7 +209,7 @@ impl Lexer<'_> {
     }
 
     /// Returns the offset after the block comment at `start`, including nested comments.
-    fn end_of_comment(&self, start: usize) -> Result<usize, Refusal> {
+    fn end_of_comment(&self, start: usize) -> Result<usize, BoxedSyntaxError> {
         let (mut depth, mut at) = (1_u32, start + 2);
         while depth > 0 {
             match (self.byte(at), self.byte(at + 1)) {
@@ -225,7 +225,7 @@ impl Lexer<'_> {
     }
 
     /// Returns an "at or near" error that quotes the text from `start` to `end`.
-    fn error(&self, message: &str, start: usize, end: usize) -> Refusal {
+    fn error(&self, message: &str, start: usize, end: usize) -> BoxedSyntaxError {
         SyntaxError::near(message, self.text, start, end)
     }
 }

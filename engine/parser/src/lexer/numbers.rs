@@ -1,11 +1,11 @@
 //! Scans numbers and parameter references.
 
 use super::{Lexer, TokenKind, is_identifier_start};
-use crate::error::Refusal;
+use crate::error::BoxedSyntaxError;
 
 impl Lexer<'_> {
     /// Scans a number such as `1`, `1.5`, `1.`, `.5` or `1e10`.
-    pub(super) fn number(&mut self, start: usize) -> Result<(), Refusal> {
+    pub(super) fn number(&mut self, start: usize) -> Result<(), BoxedSyntaxError> {
         self.at = self.end_of_digits(start);
         let mut kind = TokenKind::Integer;
         // `1..2` is scanned as `1`, `..` and `2`.
@@ -32,7 +32,7 @@ impl Lexer<'_> {
     }
 
     /// Scans a parameter reference such as `$1`.
-    pub(super) fn parameter(&mut self, start: usize) -> Result<(), Refusal> {
+    pub(super) fn parameter(&mut self, start: usize) -> Result<(), BoxedSyntaxError> {
         self.at = self.end_of_digits(start + 1);
         self.refuse_junk("trailing junk after parameter", start)?;
         self.push(TokenKind::Parameter, start);
@@ -40,7 +40,7 @@ impl Lexer<'_> {
     }
 
     /// Fails if an identifier starts immediately after the number.
-    fn refuse_junk(&self, message: &str, start: usize) -> Result<(), Refusal> {
+    fn refuse_junk(&self, message: &str, start: usize) -> Result<(), BoxedSyntaxError> {
         if is_identifier_start(self.byte(self.at)) {
             return Err(self.error(message, start, self.end_of_word(self.at)));
         }

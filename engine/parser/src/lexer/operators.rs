@@ -1,7 +1,7 @@
 //! Scans punctuation and operators.
 
 use super::{Lexer, TokenKind};
-use crate::error::Refusal;
+use crate::error::BoxedSyntaxError;
 
 /// Generates the `Sign` enum and its lookup function.
 macro_rules! signs {
@@ -56,7 +56,7 @@ const LONGEST_OPERATOR_BYTES: usize = 63;
 
 impl Lexer<'_> {
     /// Scans punctuation, an operator, or an unrecognized character.
-    pub(super) fn sign_or_operator(&mut self, start: usize) -> Result<(), Refusal> {
+    pub(super) fn sign_or_operator(&mut self, start: usize) -> Result<(), BoxedSyntaxError> {
         let length = self.operator_length(start);
         if length == 0 {
             return self.sign(start);
@@ -72,7 +72,7 @@ impl Lexer<'_> {
     }
 
     /// Scans punctuation that cannot be part of an operator, or an unrecognized character.
-    fn sign(&mut self, start: usize) -> Result<(), Refusal> {
+    fn sign(&mut self, start: usize) -> Result<(), BoxedSyntaxError> {
         let two = self.bytes.get(start..start + 2).and_then(Sign::find);
         if let Some(sign) = two {
             self.at = start + 2;

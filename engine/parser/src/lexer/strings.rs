@@ -1,11 +1,11 @@
 //! Scans strings and quoted identifiers.
 
 use super::{Lexer, TokenKind, truncate_identifier};
-use crate::error::Refusal;
+use crate::error::BoxedSyntaxError;
 
 impl Lexer<'_> {
     /// Scans a plain string, `'x'`.
-    pub(super) fn string(&mut self, start: usize) -> Result<(), Refusal> {
+    pub(super) fn string(&mut self, start: usize) -> Result<(), BoxedSyntaxError> {
         match self.quoted(start, start, "unterminated quoted string")? {
             None => self.push(TokenKind::String, start),
             Some(value) => self.push_value(TokenKind::String, start, value),
@@ -14,7 +14,7 @@ impl Lexer<'_> {
     }
 
     /// Scans `B'01'` or `X'1F'`. The digits are validated later, as in PostgreSQL.
-    pub(super) fn bit_string(&mut self, kind: TokenKind, start: usize) -> Result<(), Refusal> {
+    pub(super) fn bit_string(&mut self, kind: TokenKind, start: usize) -> Result<(), BoxedSyntaxError> {
         let unterminated = match kind {
             TokenKind::Bits => "unterminated bit string literal",
             _ => "unterminated hexadecimal string literal",
@@ -26,7 +26,7 @@ impl Lexer<'_> {
     }
 
     /// Scans a quoted identifier, `"x"`.
-    pub(super) fn quoted_identifier(&mut self, start: usize) -> Result<(), Refusal> {
+    pub(super) fn quoted_identifier(&mut self, start: usize) -> Result<(), BoxedSyntaxError> {
         match self.quoted_name(start, start)? {
             None => self.push(TokenKind::QuotedIdentifier, start),
             Some(value) => {
@@ -38,7 +38,7 @@ impl Lexer<'_> {
     }
 
     /// Scans `U&'x'` or `U&"x"` and an optional UESCAPE clause.
-    pub(super) fn unicode(&mut self, start: usize) -> Result<(), Refusal> {
+    pub(super) fn unicode(&mut self, start: usize) -> Result<(), BoxedSyntaxError> {
         let is_name = self.byte(start + 2) == b'"';
         let raw = if is_name {
             self.quoted_name(start, start + 2)?
@@ -57,7 +57,7 @@ impl Lexer<'_> {
     }
 
     /// Scans a parameter reference, a dollar-quoted string, or a lone `$`.
-    pub(super) fn dollar(&mut self, start: usize) -> Result<(), Refusal> {
+    pub(super) fn dollar(&mut self, start: usize) -> Result<(), BoxedSyntaxError> {
         if self.byte(start + 1).is_ascii_digit() {
             return self.parameter(start);
         }
@@ -78,7 +78,7 @@ impl Lexer<'_> {
     }
 
     /// Reads a quoted name, which must not be empty.
-    fn quoted_name(&mut self, start: usize, open: usize) -> Result<Option<String>, Refusal> {
+    fn quoted_name(&mut self, start: usize, open: usize) -> Result<Option<String>, BoxedSyntaxError> {
         let value = self.quoted(start, open, "unterminated quoted identifier")?;
         if value.is_none() && self.at == open + 2 {
             return Err(self.error("zero-length delimited identifier", start, self.at));
@@ -88,7 +88,12 @@ impl Lexer<'_> {
 
     /// Scans quoted text and returns its decoded value. Returns `None` if the source between the quotes is already the value,
     /// because it has no doubled quote and no continuation line.
-    fn quoted(&mut self, start: usize, open: usize, unterminated: &str) -> Result<Option<String>, Refusal> {
+    fn quoted(
+        &mut self,
+        start: usize,
+        open: usize,
+        unterminated: &str,
+    ) -> Result<Option<String>, BoxedSyntaxError> {
         let quote = self.bytes[open];
         let mut value: Option<String> = None;
         let mut from = open + 1;

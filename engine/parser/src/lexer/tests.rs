@@ -4,7 +4,7 @@ use super::*;
 
 /// Returns the source text of each token, and the lexical error, if any.
 fn cut(text: &str) -> (Vec<&str>, Option<String>) {
-    let tokens = Tokens::of(text, false);
+    let tokens = Tokens::tokenize(text, false);
     let texts = tokens.list.iter().filter(|token| !matches!(token.kind, TokenKind::End | TokenKind::Invalid));
     let texts = texts.map(|token| &text[token.start as usize..token.end as usize]).collect();
     (texts, tokens.error.map(|error| error.message))
@@ -12,7 +12,7 @@ fn cut(text: &str) -> (Vec<&str>, Option<String>) {
 
 /// Returns the decoded value of the text's only token.
 fn value(text: &str) -> Result<String, String> {
-    let tokens = Tokens::of(text, false);
+    let tokens = Tokens::tokenize(text, false);
     match tokens.error {
         Some(error) => Err(error.message),
         None => {
@@ -63,7 +63,7 @@ fn what_cannot_be_cut_is_told_in_postgresql_s_words() {
 #[test]
 fn plain_strings_have_escapes_where_they_are_wanted() {
     let values = |text: &str, backslashes| -> Vec<String> {
-        let tokens = Tokens::of(text, backslashes);
+        let tokens = Tokens::tokenize(text, backslashes);
         let strings = tokens.list.iter().filter(|token| token.kind == TokenKind::String);
         strings.map(|token| tokens.value(*token, text).to_owned()).collect()
     };

@@ -55,7 +55,7 @@ impl Reader<'_> {
         if self.p.is_sign(Sign::Semicolon) || self.p.is_end() {
             return Ok(());
         }
-        let at = self.p.at();
+        let at = self.p.next_token_position();
         let end = self.name()?;
         let message = match label {
             Some(label) if label == end => return Ok(()),
@@ -124,7 +124,7 @@ impl Reader<'_> {
         if !self.eat("sqlstate") {
             return self.name().map(Condition::Name);
         }
-        let at = self.p.at();
+        let at = self.p.next_token_position();
         let code = self.p.string()?;
         let is_code =
             code.len() == 5 && code.bytes().all(|byte| byte.is_ascii_digit() || byte.is_ascii_uppercase());
@@ -206,7 +206,7 @@ impl Reader<'_> {
 
     /// Parses a variable's type, which ends at a default value, NOT NULL, COLLATE, or a token that `ends` accepts.
     fn data_type(&mut self, ends: impl Fn(&Self) -> bool) -> Parse<DataType> {
-        let at = self.p.at();
+        let at = self.p.next_token_position();
         let is_behind = |r: &Self| {
             let is_value = r.p.is_sign(Sign::ColonEquals) || r.p.is_sign(Sign::Equal);
             ends(r) || is_value || r.is("not") || r.is("default") || r.is("collate")

@@ -2,7 +2,7 @@
 
 use super::Fragment;
 use crate::ast::ColumnTarget;
-use crate::error::{Refusal, SyntaxError};
+use crate::error::{BoxedSyntaxError, SyntaxError};
 use crate::grammar::cursor::{Parse, Parser, Sign, TokenKind};
 
 /// The parser for a PL/pgSQL function body.
@@ -65,7 +65,7 @@ impl<'a> Reader<'a> {
 
     /// Returns the 1-based line number of the next token.
     pub(super) fn line(&self) -> u32 {
-        let before = &self.p.text.as_bytes()[..self.p.at().0 as usize];
+        let before = &self.p.text.as_bytes()[..self.p.next_token_position().0 as usize];
         before.iter().filter(|byte| **byte == b'\n').count() as u32 + 1
     }
 
@@ -82,7 +82,7 @@ impl<'a> Reader<'a> {
 
     /// Advances to the first token outside parentheses that `ends` accepts, and returns the text skipped.
     pub(super) fn text_until(&mut self, mut ends: impl FnMut(&Self) -> bool) -> Parse<&'a str> {
-        let (start, mut depth) = (self.p.at(), 0_usize);
+        let (start, mut depth) = (self.p.next_token_position(), 0_usize);
         loop {
             if depth == 0 && ends(self) {
                 return Ok(self.p.text_from(start));
@@ -91,9 +91,9 @@ impl<'a> Reader<'a> {
                 TokenKind::End | TokenKind::Invalid => return Err(self.p.unexpected()),
                 TokenKind::Sign(Sign::LeftParen | Sign::LeftBracket) => depth += 1,
                 TokenKind::Sign(Sign::RightParen | Sign::RightBracket) => {
-                    depth = depth
-                        .checked_sub(1)
-                        .ok_or_else(|| self.p.refuse("mismatched parentheses", self.p.at()))?;
+                    depth = depth.checked_sub(1).ok_or_else(|| {
+                        self.p.error_at("mismatched parentheses", self.p.next_token_position())
+                    })?;
                 }
                 TokenKind::Sign(Sign::Semicolon) => return Err(self.p.unexpected()),
                 _ => {}
@@ -104,7 +104,7 @@ impl<'a> Reader<'a> {
 
     /// Parses an expression terminated by the word `end`, such as `THEN` or `LOOP`, and consumes that word.
     pub(super) fn expression_before(&mut self, end: &str) -> Parse<Fragment> {
-        let at = self.p.at();
+        let at = self.p.next_token_position();
         let mut closed = true;
         let text = self.text_until(|r| {
             closed = !r.p.is_sign(Sign::Semicolon);
@@ -167,6 +167,6 @@ impl<'a> Reader<'a> {
 }
 
 /// Removes an error's position, which is relative to a fragment and would be wrong for the whole body.
-fn unplaced(error: SyntaxError) -> Refusal {
+fn unplaced(error: SyntaxError) -> BoxedSyntaxError {
     Box::new(SyntaxError { at: None, ..error })
 }

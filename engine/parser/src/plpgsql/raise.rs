@@ -8,7 +8,7 @@ use crate::grammar::cursor::{Parse, Sign, TokenKind};
 impl Reader<'_> {
     /// Parses the rest of the statement after RAISE.
     pub(super) fn raise(&mut self) -> Parse<StatementKind> {
-        let at = self.p.at();
+        let at = self.p.next_token_position();
         let level = match self.word().as_str() {
             "exception" => Some(Level::Exception),
             "warning" => Some(Level::Warning),
@@ -66,7 +66,7 @@ impl Reader<'_> {
                 "datatype" => RaiseOption::DataType,
                 "table" => RaiseOption::Table,
                 "schema" => RaiseOption::Schema,
-                _ => return Err(self.p.refuse_here("unrecognized RAISE statement option")),
+                _ => return Err(self.p.error_at_next_token("unrecognized RAISE statement option")),
             };
             self.p.advance();
             if !self.p.eat_sign(Sign::Equal) {
@@ -123,13 +123,13 @@ impl Reader<'_> {
                     | "schema_name"
             );
             if !known {
-                return Err(self.p.refuse_here("unrecognized GET DIAGNOSTICS item"));
+                return Err(self.p.error_at_next_token("unrecognized GET DIAGNOSTICS item"));
             }
             if of_stack != stacked {
                 let which = if stacked { "GET STACKED DIAGNOSTICS" } else { "GET CURRENT DIAGNOSTICS" };
                 let message =
                     format!("diagnostics item {} is not allowed in {which}", item.to_ascii_uppercase());
-                return Err(self.p.refuse(message, self.p.at()));
+                return Err(self.p.error_at(message, self.p.next_token_position()));
             }
             self.p.advance();
             items.push((target, item));

@@ -252,7 +252,7 @@ impl Reader<'_> {
                 break;
             }
             if into.is_some() {
-                return Err(self.p.refuse("INTO specified more than once", self.p.at()));
+                return Err(self.p.error_at("INTO specified more than once", self.p.next_token_position()));
             }
             into = self.destination()?;
             text.push(' ');
@@ -301,7 +301,7 @@ impl Reader<'_> {
     }
 
     fn for_loop(&mut self, label: Option<String>) -> Parse<StatementKind> {
-        let at = self.p.at();
+        let at = self.p.next_token_position();
         let targets = self.targets()?;
         self.expect("in")?;
         if self.eat("execute") {
@@ -390,7 +390,7 @@ impl Reader<'_> {
     ) -> Parse<Vec<Fragment>> {
         let parameters =
             self.cursors.iter().rfind(|(name, _)| name == cursor).map_or(&[][..], |(_, names)| names);
-        let error = |message: String| SyntaxError::at(message, self.p.at().0 as usize);
+        let error = |message: String| SyntaxError::at(message, self.p.next_token_position().0 as usize);
         let mut sorted = BTreeMap::new();
         for (written, (name, value)) in args.into_iter().enumerate() {
             let position = match name {
@@ -469,7 +469,7 @@ impl Reader<'_> {
     }
 
     fn fetch(&mut self, is_move: bool) -> Parse<StatementKind> {
-        let at = self.p.at();
+        let at = self.p.next_token_position();
         let direction = self.direction()?;
         if !is_move && matches!(direction, Direction::Forward(_) | Direction::Backward(_)) {
             let mut error = SyntaxError::at("FETCH statement cannot return multiple rows", at.0 as usize);

@@ -2,13 +2,13 @@
 
 use std::fmt::{Display, Formatter, Result};
 
-use super::expr::{Operand, Restricted, Single};
+use super::expr::{Operand, PrimaryExpr, Restricted};
 use super::{Clause, Joined, Name, quote_identifier, when};
 use crate::ast::{
     Argument, Expr, ExprKind, Frame, FrameBound, FrameExclusion, FrameUnits, FunctionCall, Literal, Over,
     Spelling, Window,
 };
-use crate::grammar::expr::Binding;
+use crate::grammar::expr::Precedence;
 use crate::lexer::keywords::Keyword;
 
 /// Writes an ordinary call, `f(x)`, with its clauses.
@@ -43,18 +43,18 @@ pub(super) fn spelled(f: &mut Formatter<'_>, call: &FunctionCall, spelling: Spel
     let args: Vec<&Expr> = call.args.iter().map(|argument| &argument.value).collect();
     match (spelling, args.as_slice()) {
         (Spelling::AtTimeZone, [zone, time]) => {
-            write!(f, "{} AT TIME ZONE ", Operand(time, Binding::TimeZone))?;
-            Operand(zone, Binding::Collation).fmt(f)
+            write!(f, "{} AT TIME ZONE ", Operand(time, Precedence::TimeZone))?;
+            Operand(zone, Precedence::Collation).fmt(f)
         }
         (Spelling::CollationFor, [arg]) => write!(f, "COLLATION FOR ({arg})"),
         (Spelling::Extract, [field, source]) => write!(f, "EXTRACT({} FROM {source})", Field(field)),
-        (Spelling::IsDocument, [arg]) => write!(f, "{} IS DOCUMENT", Operand(arg, Binding::Comparison)),
+        (Spelling::IsDocument, [arg]) => write!(f, "{} IS DOCUMENT", Operand(arg, Precedence::Comparison)),
         (Spelling::IsNotDocument, [arg]) => {
-            write!(f, "{} IS NOT DOCUMENT", Operand(arg, Binding::Comparison))
+            write!(f, "{} IS NOT DOCUMENT", Operand(arg, Precedence::Comparison))
         }
         (Spelling::IsNormalized | Spelling::IsNotNormalized, [arg, form @ ..]) => {
             let not = when(spelling == Spelling::IsNotNormalized, "NOT ");
-            write!(f, "{} IS {not}", Operand(arg, Binding::Comparison))?;
+            write!(f, "{} IS {not}", Operand(arg, Precedence::Comparison))?;
             form.iter().try_for_each(|form| write!(f, "{} ", Word(form)))?;
             f.write_str("NORMALIZED")
         }
@@ -87,7 +87,7 @@ pub(super) fn spelled(f: &mut Formatter<'_>, call: &FunctionCall, spelling: Spel
             }
         }
         (Spelling::XmlExists, [path, document]) => {
-            write!(f, "XMLEXISTS({} PASSING {})", Single(path), Single(document))
+            write!(f, "XMLEXISTS({} PASSING {})", PrimaryExpr(path), PrimaryExpr(document))
         }
         _ => plain(f, call),
     }
@@ -204,6 +204,6 @@ struct Offset<'a>(&'a Expr);
 impl Display for Offset<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let is_column = matches!(self.0.kind, ExprKind::Column(_));
-        if is_column { write!(f, "({})", self.0) } else { Single(self.0).fmt(f) }
+        if is_column { write!(f, "({})", self.0) } else { PrimaryExpr(self.0).fmt(f) }
     }
 }

@@ -8,10 +8,10 @@ use crate::ast::{
     Elements, Expr, ExprKind, FunctionCall, KeywordValue, Literal, Matching, Operation, Operator, Quantified,
     Spelling, Subscript,
 };
-use crate::grammar::expr::Binding;
+use crate::grammar::expr::Precedence;
 
 /// Renders an operand, in parentheses if its precedence is below the given minimum.
-pub(super) struct Operand<'a>(pub(super) &'a Expr, pub(super) Binding);
+pub(super) struct Operand<'a>(pub(super) &'a Expr, pub(super) Precedence);
 
 impl Display for Operand<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
@@ -21,12 +21,12 @@ impl Display for Operand<'_> {
 }
 
 /// Whether other SQL dialects would group this operand differently, as in `-2 ^ 2` and `a = b ~ c`.
-fn is_read_differently(expr: &Expr, around: Binding) -> bool {
+fn is_read_differently(expr: &Expr, around: Precedence) -> bool {
     match &expr.kind {
         ExprKind::Infix { rest, .. } => {
-            around > Binding::Not && rest.last().is_some_and(|last| is_match(&last.op))
+            around > Precedence::Not && rest.last().is_some_and(|last| is_match(&last.op))
         }
-        _ => around == Binding::Power && binding(expr) == Binding::Sign,
+        _ => around == Precedence::Power && binding(expr) == Precedence::Sign,
     }
 }
 
@@ -37,11 +37,11 @@ fn is_match(op: &Operator) -> bool {
 }
 
 /// Renders an expression where the grammar allows operators only inside parentheses (c_expr).
-pub(super) struct Single<'a>(pub(super) &'a Expr);
+pub(super) struct PrimaryExpr<'a>(pub(super) &'a Expr);
 
-impl Display for Single<'_> {
+impl Display for PrimaryExpr<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        let plain = binding(self.0) == Binding::Cast && !matches!(self.0.kind, ExprKind::Cast { .. });
+        let plain = binding(self.0) == Precedence::Cast && !matches!(self.0.kind, ExprKind::Cast { .. });
         if plain { self.0.fmt(f) } else { write!(f, "({})", self.0) }
     }
 }
@@ -62,70 +62,72 @@ fn is_restricted(expr: &Expr) -> bool {
         ExprKind::Infix { first, rest } => {
             is_restricted(first) && rest.iter().all(|next| is_restricted(&next.right))
         }
-        _ => binding(expr) >= Binding::Sign,
+        _ => binding(expr) >= Precedence::Sign,
     }
 }
 
 /// Returns the precedence of the expression's outermost operator, or the highest precedence if it has none.
-fn binding(expr: &Expr) -> Binding {
+fn binding(expr: &Expr) -> Precedence {
     match &expr.kind {
-        ExprKind::Or(_) => Binding::Or,
-        ExprKind::And(_) => Binding::And,
-        ExprKind::Not(_) => Binding::Not,
-        ExprKind::IsNull { .. } | ExprKind::IsBool { .. } | ExprKind::IsDistinct { .. } => Binding::Is,
-        ExprKind::InList { .. } | ExprKind::InQuery { .. } => Binding::Pattern,
-        ExprKind::Between { .. } | ExprKind::Like { .. } => Binding::Pattern,
+        ExprKind::Or(_) => Precedence::Or,
+        ExprKind::And(_) => Precedence::And,
+        ExprKind::Not(_) => Precedence::Not,
+        ExprKind::IsNull { .. } | ExprKind::IsBool { .. } | ExprKind::IsDistinct { .. } => Precedence::Is,
+        ExprKind::InList { .. } | ExprKind::InQuery { .. } => Precedence::Pattern,
+        ExprKind::Between { .. } | ExprKind::Like { .. } => Precedence::Pattern,
         ExprKind::Quantified(comparison) => operator_binding(&comparison.op),
-        ExprKind::Infix { rest, .. } => rest.last().map_or(Binding::Cast, |last| operator_binding(&last.op)),
-        ExprKind::Unary { op, .. } if is_sign(op) => Binding::Sign,
-        ExprKind::Unary { .. } => Binding::Operator,
-        ExprKind::Literal(Literal::Integer(number)) if *number < 0 => Binding::Sign,
-        ExprKind::Literal(Literal::Number(number)) if number.starts_with('-') => Binding::Sign,
-        ExprKind::Collate { .. } => Binding::Collation,
+        ExprKind::Infix { rest, .. } => {
+            rest.last().map_or(Precedence::Cast, |last| operator_binding(&last.op))
+        }
+        ExprKind::Unary { op, .. } if is_sign(op) => Precedence::Sign,
+        ExprKind::Unary { .. } => Precedence::Operator,
+        ExprKind::Literal(Literal::Integer(number)) if *number < 0 => Precedence::Sign,
+        ExprKind::Literal(Literal::Number(number)) if number.starts_with('-') => Precedence::Sign,
+        ExprKind::Collate { .. } => Precedence::Collation,
         ExprKind::Call(call) => match call.spelled {
-            Some(Spelling::AtTimeZone) => Binding::TimeZone,
-            Some(Spelling::Overlaps) => Binding::Nothing,
+            Some(Spelling::AtTimeZone) => Precedence::TimeZone,
+            Some(Spelling::Overlaps) => Precedence::Nothing,
             Some(
                 Spelling::IsDocument
                 | Spelling::IsNotDocument
                 | Spelling::IsNormalized
                 | Spelling::IsNotNormalized,
-            ) => Binding::Is,
-            _ => Binding::Cast,
+            ) => Precedence::Is,
+            _ => Precedence::Cast,
         },
-        ExprKind::Default | ExprKind::CurrentOf(_) => Binding::Nothing,
-        _ => Binding::Cast,
+        ExprKind::Default | ExprKind::CurrentOf(_) => Precedence::Nothing,
+        _ => Precedence::Cast,
     }
 }
 
 /// Returns the next higher precedence. An operand needs this on the side where an equal precedence would associate the wrong way.
-fn above(binding: Binding) -> Binding {
+fn above(binding: Precedence) -> Precedence {
     match binding {
-        Binding::Or => Binding::And,
-        Binding::And => Binding::Not,
-        Binding::Not => Binding::Is,
-        Binding::Is => Binding::Comparison,
-        Binding::Comparison => Binding::Pattern,
-        Binding::Pattern => Binding::Operator,
-        Binding::Operator => Binding::Sum,
-        Binding::Sum => Binding::Product,
-        Binding::Product => Binding::Power,
-        Binding::Power => Binding::TimeZone,
-        Binding::TimeZone => Binding::Collation,
-        Binding::Collation => Binding::Sign,
-        _ => Binding::Cast,
+        Precedence::Or => Precedence::And,
+        Precedence::And => Precedence::Not,
+        Precedence::Not => Precedence::Is,
+        Precedence::Is => Precedence::Comparison,
+        Precedence::Comparison => Precedence::Pattern,
+        Precedence::Pattern => Precedence::Operator,
+        Precedence::Operator => Precedence::Sum,
+        Precedence::Sum => Precedence::Product,
+        Precedence::Product => Precedence::Power,
+        Precedence::Power => Precedence::TimeZone,
+        Precedence::TimeZone => Precedence::Collation,
+        Precedence::Collation => Precedence::Sign,
+        _ => Precedence::Cast,
     }
 }
 
 /// Returns the precedence of an infix operator.
-fn operator_binding(op: &Operator) -> Binding {
+fn operator_binding(op: &Operator) -> Precedence {
     match op.symbol.as_ref() {
-        _ if !op.qualifier.is_empty() => Binding::Operator,
-        "+" | "-" => Binding::Sum,
-        "*" | "/" | "%" => Binding::Product,
-        "^" => Binding::Power,
-        "<" | ">" | "=" | "<=" | ">=" | "<>" => Binding::Comparison,
-        _ => Binding::Operator,
+        _ if !op.qualifier.is_empty() => Precedence::Operator,
+        "+" | "-" => Precedence::Sum,
+        "*" | "/" | "%" => Precedence::Product,
+        "^" => Precedence::Power,
+        "<" | ">" | "=" | "<=" | ">=" | "<>" => Precedence::Comparison,
+        _ => Precedence::Operator,
     }
 }
 
@@ -147,12 +149,12 @@ impl Display for Expr {
             }
             ExprKind::Literal(literal) => literal.fmt(f),
             ExprKind::Parameter(number) => write!(f, "${number}"),
-            ExprKind::Cast { arg, ty } => write!(f, "{}::{ty}", Operand(arg, Binding::Cast)),
+            ExprKind::Cast { arg, ty } => write!(f, "{}::{ty}", Operand(arg, Precedence::Cast)),
             ExprKind::Unary { op, arg } => unary(f, op, arg, binding(self)),
             ExprKind::Infix { first, rest } => infix(f, first, rest),
-            ExprKind::And(conditions) => conditions_between(f, conditions, " AND ", Binding::Not),
-            ExprKind::Or(conditions) => conditions_between(f, conditions, " OR ", Binding::And),
-            ExprKind::Not(arg) => write!(f, "NOT {}", Operand(arg, Binding::Not)),
+            ExprKind::And(conditions) => conditions_between(f, conditions, " AND ", Precedence::Not),
+            ExprKind::Or(conditions) => conditions_between(f, conditions, " OR ", Precedence::And),
+            ExprKind::Not(arg) => write!(f, "NOT {}", Operand(arg, Precedence::Not)),
             ExprKind::Call(call) => call.fmt(f),
             ExprKind::Keyword(value) => value.fmt(f),
             ExprKind::Xml(function) => function.fmt(f),
@@ -174,7 +176,7 @@ impl Display for Expr {
             ExprKind::Field { arg, field } => write!(f, "{}.{}", Container(arg, false), Name(field)),
             ExprKind::AllFields(arg) => write!(f, "{}.*", Container(arg, false)),
             ExprKind::Collate { arg, collation } => {
-                write!(f, "{} COLLATE {collation}", Operand(arg, Binding::Collation))
+                write!(f, "{} COLLATE {collation}", Operand(arg, Precedence::Collation))
             }
             ExprKind::Default => f.write_str("DEFAULT"),
             ExprKind::CurrentOf(cursor) => write!(f, "CURRENT OF {}", Name(cursor)),
@@ -190,12 +192,12 @@ impl Display for Expr {
 
 /// Writes a prefix operator and its operand. Consecutive prefix operators need no parentheses but do need a space, because `--`
 /// starts a comment.
-fn unary(f: &mut Formatter<'_>, op: &Operator, arg: &Expr, own: Binding) -> Result {
+fn unary(f: &mut Formatter<'_>, op: &Operator, arg: &Expr, own: Precedence) -> Result {
     let is_chain = matches!(arg.kind, ExprKind::Unary { .. }) && binding(arg) >= own;
     let blank = when(is_chain || !is_sign(op), " ");
     let asks = match own {
         _ if is_chain => own,
-        Binding::Operator => Binding::Sign,
+        Precedence::Operator => Precedence::Sign,
         _ => above(own),
     };
     write!(f, "{op}{blank}{}", Operand(arg, asks))
@@ -206,7 +208,7 @@ fn conditions_between(
     f: &mut Formatter<'_>,
     conditions: &[Expr],
     word: &'static str,
-    than: Binding,
+    than: Precedence,
 ) -> Result {
     let conditions: Vec<Operand<'_>> = conditions.iter().map(|condition| Operand(condition, than)).collect();
     Joined(&conditions, word).fmt(f)
@@ -217,26 +219,27 @@ fn condition(f: &mut Formatter<'_>, kind: &ExprKind) -> Result {
     let not = |negated: &bool| when(*negated, "NOT ");
     match kind {
         ExprKind::IsNull { arg, negated } => {
-            write!(f, "{} IS {}NULL", Operand(arg, Binding::Comparison), not(negated))
+            write!(f, "{} IS {}NULL", Operand(arg, Precedence::Comparison), not(negated))
         }
         ExprKind::IsBool { arg, value, negated } => {
             let value = value.map_or("UNKNOWN", |value| if value { "TRUE" } else { "FALSE" });
-            write!(f, "{} IS {}{value}", Operand(arg, Binding::Comparison), not(negated))
+            write!(f, "{} IS {}{value}", Operand(arg, Precedence::Comparison), not(negated))
         }
         ExprKind::IsDistinct { left, right, negated } => {
-            let (left, right) = (Operand(left, Binding::Comparison), Operand(right, Binding::Comparison));
+            let (left, right) =
+                (Operand(left, Precedence::Comparison), Operand(right, Precedence::Comparison));
             write!(f, "{left} IS {}DISTINCT FROM {right}", not(negated))
         }
         ExprKind::InList { arg, list, negated } => {
-            write!(f, "{} {}IN ({})", Operand(arg, Binding::Operator), not(negated), Joined(list, ", "))
+            write!(f, "{} {}IN ({})", Operand(arg, Precedence::Operator), not(negated), Joined(list, ", "))
         }
         ExprKind::InQuery { arg, query, negated } => {
-            write!(f, "{} {}IN ({query})", Operand(arg, Binding::Operator), not(negated))
+            write!(f, "{} {}IN ({query})", Operand(arg, Precedence::Operator), not(negated))
         }
         ExprKind::Between { arg, low, high, symmetric, negated } => {
-            write!(f, "{} {}BETWEEN ", Operand(arg, Binding::Operator), not(negated))?;
+            write!(f, "{} {}BETWEEN ", Operand(arg, Precedence::Operator), not(negated))?;
             let symmetric = when(*symmetric, "SYMMETRIC ");
-            write!(f, "{symmetric}{} AND {}", Restricted(low), Operand(high, Binding::Operator))
+            write!(f, "{symmetric}{} AND {}", Restricted(low), Operand(high, Precedence::Operator))
         }
         ExprKind::Like { matching, arg, pattern, escape, negated } => {
             let word = match matching {
@@ -244,8 +247,8 @@ fn condition(f: &mut Formatter<'_>, kind: &ExprKind) -> Result {
                 Matching::ILike => "ILIKE",
                 Matching::Similar => "SIMILAR TO",
             };
-            let (arg, pattern) = (Operand(arg, Binding::Operator), Operand(pattern, Binding::Operator));
-            let escape = escape.as_ref().map(|escape| Operand(escape, Binding::Operator));
+            let (arg, pattern) = (Operand(arg, Precedence::Operator), Operand(pattern, Precedence::Operator));
+            let escape = escape.as_ref().map(|escape| Operand(escape, Precedence::Operator));
             write!(f, "{arg} {}{word} {pattern}{}", not(negated), Clause(" ESCAPE ", &escape))
         }
         ExprKind::Quantified(comparison) => {
@@ -263,18 +266,18 @@ fn condition(f: &mut Formatter<'_>, kind: &ExprKind) -> Result {
 
 /// Writes a left-to-right chain of operators. The part before a higher-precedence operator is parenthesized.
 fn infix(f: &mut Formatter<'_>, first: &Expr, rest: &[Operation]) -> Result {
-    let bindings: Vec<Binding> = rest.iter().map(|operation| operator_binding(&operation.op)).collect();
+    let bindings: Vec<Precedence> = rest.iter().map(|operation| operator_binding(&operation.op)).collect();
     let closes = |place: usize| {
         let (before, binding) = (bindings[place - 1], bindings[place]);
         let (op, next) = (&rest[place - 1].op, &rest[place].op);
         before < binding
-            || before == binding && (binding == Binding::Comparison || is_match(op) && !is_match(next))
+            || before == binding && (binding == Precedence::Comparison || is_match(op) && !is_match(next))
     };
     (1..rest.len()).filter(|&place| closes(place)).try_for_each(|_| f.write_char('('))?;
     for (place, operation) in rest.iter().enumerate() {
         let binding = bindings[place];
         if place == 0 {
-            let exclusive = binding == Binding::Comparison;
+            let exclusive = binding == Precedence::Comparison;
             Operand(first, if exclusive { above(binding) } else { binding }).fmt(f)?;
         } else if closes(place) {
             f.write_char(')')?;

@@ -2,7 +2,7 @@
 
 use std::fmt::{Display, Formatter, Result, Write};
 
-use super::expr::Single;
+use super::expr::PrimaryExpr;
 use super::{Clause, Joined, Name, NameClause, Names, when};
 use crate::ast::{
     CommonTable, Cycle, Distinct, Expr, ExprKind, GroupBy, GroupingItem, Limit, Literal, LockStrength,
@@ -146,7 +146,7 @@ impl Display for SortBy {
 impl Display for Limit {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         match &self.count {
-            Some(count) if self.with_ties => write!(f, "FETCH FIRST {} ROWS WITH TIES", Single(count)),
+            Some(count) if self.with_ties => write!(f, "FETCH FIRST {} ROWS WITH TIES", PrimaryExpr(count)),
             Some(count) => write!(f, "LIMIT {count}"),
             None => f.write_str("LIMIT ALL"),
         }

@@ -2,7 +2,7 @@
 
 use std::fmt::{Display, Formatter, Result};
 
-use super::expr::{Restricted, Single};
+use super::expr::{PrimaryExpr, Restricted};
 use super::{Clause, Joined, Name, when};
 use crate::ast::{XmlAttribute, XmlFunction, XmlStandalone, XmlTable, XmlTableColumn};
 
@@ -65,7 +65,7 @@ impl Display for XmlTable {
             }?;
         }
         f.write_str(when(!self.namespaces.is_empty(), "), "))?;
-        write!(f, "{} PASSING {} COLUMNS ", Single(&self.rows), Single(&self.document))?;
+        write!(f, "{} PASSING {} COLUMNS ", PrimaryExpr(&self.rows), PrimaryExpr(&self.document))?;
         write!(f, "{}){}", Joined(&self.columns, ", "), Clause(" AS ", &self.alias))
     }
 }

@@ -11,7 +11,7 @@ pub(super) const ALL: &[Aggregate] = &[
     function!(nullable "string_agg", [BYTEA, BYTEA] -> BYTEA, in_order(|| Box::new(Joined(None)))),
 ];
 
-fn kept(value: &Datum) -> usize {
+fn retained_bytes(value: &Datum) -> usize {
     size_of::<Datum>() + value.string_bytes()
 }
 
@@ -20,7 +20,7 @@ struct Items(Vec<Datum>);
 impl State for Items {
     fn add(&mut self, args: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         self.0.extend_from_slice(args);
-        Ok(args.iter().map(kept).sum())
+        Ok(args.iter().map(retained_bytes).sum())
     }
 
     fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum> {
@@ -46,7 +46,7 @@ impl State for Arrays {
             return refuse(sqlstate::ARRAY_SUBSCRIPT_ERROR, "arrays of different dimensionality");
         }
         self.0.push(value.clone());
-        Ok(kept(value))
+        Ok(retained_bytes(value))
     }
 
     fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum> {

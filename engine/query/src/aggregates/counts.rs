@@ -3,7 +3,7 @@
 use sextant_values::operators::{BIT_AND, BIT_OR, BIT_XOR, Binary};
 use sextant_values::{Datum, SqlResult, function};
 
-use super::{Aggregate, Part, State, StateCx, any_order};
+use super::{Aggregate, PartialAggregate, State, StateCx, any_order};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("count", [] -> INT8, any_order(|| Box::new(Count(0)))),
@@ -36,8 +36,8 @@ impl State for Count {
         Ok(true)
     }
 
-    fn join(&mut self, part: Part, _: &StateCx<'_>) -> SqlResult<()> {
-        if let Part::Rows(rows) = part {
+    fn join(&mut self, part: PartialAggregate, _: &StateCx<'_>) -> SqlResult<()> {
+        if let PartialAggregate::Rows(rows) = part {
             self.0 += rows;
         }
         Ok(())

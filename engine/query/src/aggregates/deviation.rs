@@ -4,7 +4,7 @@
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, function, sqlstate};
 
 use super::sums::Total;
-use super::{Aggregate, Part, State, StateCx, any_order, in_order};
+use super::{Aggregate, PartialAggregate, State, StateCx, any_order, in_order};
 
 macro_rules! deviations {
     ($($name:literal $sample:literal $root:literal;)*) => {
@@ -167,8 +167,8 @@ impl State for Floats {
     }
 
     /// Merges a partial sum and count. This is valid only for `avg`, because it does not update the squared deviations.
-    fn join(&mut self, part: Part, _: &StateCx<'_>) -> SqlResult<()> {
-        if let Part::Floats(sum, rows) = part {
+    fn join(&mut self, part: PartialAggregate, _: &StateCx<'_>) -> SqlResult<()> {
+        if let PartialAggregate::Floats(sum, rows) = part {
             self.sum += sum;
             self.count += rows as f64;
         }

@@ -4,35 +4,35 @@ use std::cmp::Ordering;
 
 use sextant_values::{Datum, SqlResult, function, key};
 
-use super::{Aggregate, Machine, Start, State, StateCx, Takes};
+use super::{Aggregate, AggregateImpl, InputOrder, Start, State, StateCx};
 
-const fn hypothetical(start: Start) -> Machine {
-    Machine { takes: Takes::Hypothetical, start }
+const fn hypothetical(start: Start) -> AggregateImpl {
+    AggregateImpl { input_order: InputOrder::Hypothetical, start }
 }
 
 pub(super) const ALL: &[Aggregate] = &[
-    function!("rank", variadic [ANY] -> INT8, hypothetical(|| Place::start(|p| Datum::Int8(p.before + 1)))),
+    function!("rank", variadic [ANY] -> INT8, hypothetical(|| HypotheticalRank::start(|p| Datum::Int8(p.before + 1)))),
     function!(
         "dense_rank",
         variadic [ANY] -> INT8,
-        hypothetical(|| Place::start(|p| Datum::Int8(p.different_before + 1)))
+        hypothetical(|| HypotheticalRank::start(|p| Datum::Int8(p.different_before + 1)))
     ),
     function!(
         "percent_rank",
         variadic [ANY] -> FLOAT8,
-        hypothetical(|| Place::start(|p| {
+        hypothetical(|| HypotheticalRank::start(|p| {
             Datum::Float8(if p.rows == 0 { 0.0 } else { p.before as f64 / p.rows as f64 })
         }))
     ),
     function!(
         "cume_dist",
         variadic [ANY] -> FLOAT8,
-        hypothetical(|| Place::start(|p| Datum::Float8((p.before + p.equal + 1) as f64 / (p.rows + 1) as f64)))
+        hypothetical(|| HypotheticalRank::start(|p| Datum::Float8((p.before + p.equal + 1) as f64 / (p.rows + 1) as f64)))
     ),
 ];
 
 /// The position of the hypothetical row among the sorted input rows.
-struct Place {
+struct HypotheticalRank {
     /// The encoded sort key of the hypothetical row. `last` is the key of the latest input row.
     row: Vec<u8>,
     last: Vec<u8>,
@@ -40,13 +40,13 @@ struct Place {
     different_before: i64,
     equal: i64,
     rows: i64,
-    result: fn(&Place) -> Datum,
+    result: fn(&HypotheticalRank) -> Datum,
 }
 
-impl Place {
-    fn start(result: fn(&Place) -> Datum) -> Box<dyn State> {
+impl HypotheticalRank {
+    fn start(result: fn(&HypotheticalRank) -> Datum) -> Box<dyn State> {
         let (row, last) = (Vec::new(), Vec::new());
-        Box::new(Place { row, last, before: 0, different_before: 0, equal: 0, rows: 0, result })
+        Box::new(HypotheticalRank { row, last, before: 0, different_before: 0, equal: 0, rows: 0, result })
     }
 }
 
@@ -58,7 +58,7 @@ fn key_of(values: &[Datum], cx: &StateCx<'_>) -> Vec<u8> {
     bytes
 }
 
-impl State for Place {
+impl State for HypotheticalRank {
     fn expect(&mut self, direct: &[Datum], _: u64, cx: &StateCx<'_>) -> SqlResult<()> {
         self.row = key_of(direct, cx);
         Ok(())

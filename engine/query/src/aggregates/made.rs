@@ -6,12 +6,12 @@ use sextant_values::{Datum, SqlError, SqlResult, function};
 use super::{Aggregate, State, StateCx, in_order};
 
 /// The placeholder for any user-defined aggregate in code that expects a built-in one.
-pub(crate) static MADE: Aggregate =
-    function!(nullable "", [] -> ANY, in_order(|| Box::new(Folded::default())));
+pub(crate) static USER_DEFINED_AGGREGATE: Aggregate =
+    function!(nullable "", [] -> ANY, in_order(|| Box::new(UserAggregateState::default())));
 
 /// The transition state of a user-defined aggregate for one group.
 #[derive(Default)]
-pub struct Folded {
+pub struct UserAggregateState {
     /// The transition value, or `None` before the first row.
     pub state: Option<Datum>,
     /// The number of rows accumulated into `state`.
@@ -19,7 +19,7 @@ pub struct Folded {
     pub result: Option<Datum>,
 }
 
-impl State for Folded {
+impl State for UserAggregateState {
     fn add(&mut self, _: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
         Err(SqlError::internal("a user-defined aggregate was advanced synchronously"))
     }
@@ -30,7 +30,7 @@ impl State for Folded {
             .ok_or_else(|| SqlError::internal("a user-defined aggregate was read before it was finalized"))
     }
 
-    fn folded(&mut self) -> Option<&mut Folded> {
+    fn folded(&mut self) -> Option<&mut UserAggregateState> {
         Some(self)
     }
 }

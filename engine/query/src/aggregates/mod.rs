@@ -38,8 +38,8 @@ use std::ops::Deref;
 use std::sync::LazyLock;
 
 pub(crate) use extremes::is_greatest;
-pub use made::Folded;
-pub(crate) use made::MADE;
+pub(crate) use made::USER_DEFINED_AGGREGATE;
+pub use made::UserAggregateState;
 use sextant_values::functions::resolve::{Resolved, Unresolved, resolve};
 use sextant_values::functions::{Call, Function};
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, SqlType};
@@ -47,7 +47,7 @@ pub use window::WindowFunction;
 
 use crate::bind::SortKey;
 use crate::functions;
-use crate::functions::Run;
+use crate::functions::FunctionImpl;
 
 /// The transition state of an aggregate.
 pub trait State: Send + Sync {
@@ -66,15 +66,15 @@ pub trait State: Send + Sync {
     }
 
     /// Merges the partial result of a batch of rows into this state.
-    fn join(&mut self, part: Part, cx: &StateCx<'_>) -> SqlResult<()> {
+    fn join(&mut self, part: PartialAggregate, cx: &StateCx<'_>) -> SqlResult<()> {
         match part {
-            Part::Value(value) => self.add(&[value], cx).map(drop),
+            PartialAggregate::Value(value) => self.add(&[value], cx).map(drop),
             _ => Err(SqlError::internal("an aggregate received a partial result of the wrong kind")),
         }
     }
 
     /// Returns the state of a user-defined aggregate, or `None` for a built-in one.
-    fn folded(&mut self) -> Option<&mut Folded> {
+    fn folded(&mut self) -> Option<&mut UserAggregateState> {
         None
     }
 
@@ -84,7 +84,7 @@ pub trait State: Send + Sync {
 
 /// The partial result of an aggregate over a batch of rows, to be merged into a [`State`].
 #[derive(Debug, Clone)]
-pub enum Part {
+pub enum PartialAggregate {
     /// A row count.
     Rows(i64),
     /// The sum of the values and their count.
@@ -113,41 +113,41 @@ impl<'a> Deref for StateCx<'a> {
 
 /// How an aggregate depends on the order of its input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Takes {
+pub enum InputOrder {
     /// The result does not depend on the input order.
     AnyOrder,
     /// The result may depend on the input order.
-    Order,
+    OrderSensitive,
     /// An ordered-set aggregate (WITHIN GROUP) with this many direct arguments.
-    Sorted(usize),
+    OrderedSet(usize),
     /// A hypothetical-set aggregate, which has one direct argument for each WITHIN GROUP sort key.
     Hypothetical,
 }
 
 /// The implementation of a built-in aggregate.
 #[derive(Debug, Clone, Copy)]
-pub struct Machine {
-    pub takes: Takes,
+pub struct AggregateImpl {
+    pub input_order: InputOrder,
     /// Creates the initial state.
     pub start: Start,
 }
 
 type Start = fn() -> Box<dyn State>;
 
-const fn any_order(start: Start) -> Machine {
-    Machine { takes: Takes::AnyOrder, start }
+const fn any_order(start: Start) -> AggregateImpl {
+    AggregateImpl { input_order: InputOrder::AnyOrder, start }
 }
 
-const fn in_order(start: Start) -> Machine {
-    Machine { takes: Takes::Order, start }
+const fn in_order(start: Start) -> AggregateImpl {
+    AggregateImpl { input_order: InputOrder::OrderSensitive, start }
 }
 
-const fn sorted(direct: usize, start: Start) -> Machine {
-    Machine { takes: Takes::Sorted(direct), start }
+const fn sorted(direct: usize, start: Start) -> AggregateImpl {
+    AggregateImpl { input_order: InputOrder::OrderedSet(direct), start }
 }
 
 /// A built-in aggregate: its signature and implementation.
-pub type Aggregate = Function<Machine>;
+pub type Aggregate = Function<AggregateImpl>;
 
 static BY_NAME: LazyLock<HashMap<&'static str, Vec<Aggregate>>> = LazyLock::new(|| {
     let tables = [
@@ -174,21 +174,23 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Aggregate> {
 }
 
 /// Returns all overloads of the built-in aggregate `name`.
-pub(crate) fn named(name: &str) -> &'static [Aggregate] {
+pub(crate) fn overloads(name: &str) -> &'static [Aggregate] {
     BY_NAME.get(name).map_or(&[], Vec::as_slice)
 }
 
 /// Resolves a call to a built-in aggregate by name and argument types.
-pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, Machine>, Unresolved> {
-    resolve(named(name), given)
+pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, AggregateImpl>, Unresolved> {
+    resolve(overloads(name), given)
 }
 
 /// Applies the built-in binary operator `symbol` to `args`.
 fn operate(symbol: &str, args: [Datum; 2], types: [SqlType; 2], cx: &StateCx<'_>) -> SqlResult<Datum> {
     match functions::find(symbol, &types) {
         Ok(Resolved { function, types, result }) => match function.run {
-            Run::Values(body) => body(&Call { types: &types, result, ..cx.call }, &args),
-            Run::Session(_) => Err(SqlError::internal("an aggregate's operator depends on session state")),
+            FunctionImpl::Values(body) => body(&Call { types: &types, result, ..cx.call }, &args),
+            FunctionImpl::Session(_) => {
+                Err(SqlError::internal("an aggregate's operator depends on session state"))
+            }
         },
         Err(_) => Err(SqlError::internal("could not resolve an aggregate's operator")),
     }

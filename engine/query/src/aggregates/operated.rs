@@ -6,28 +6,28 @@ use sextant_values::{Datum, SqlResult, SqlType, function};
 use super::{Aggregate, State, StateCx, any_order, operate};
 
 pub(super) const ALL: &[Aggregate] = &[
-    function!("sum", [INTERVAL] -> INTERVAL, any_order(|| Operated::start("+", false))),
-    function!("avg", [INTERVAL] -> INTERVAL, any_order(|| Operated::start("+", true))),
-    function!("bit_and", [BIT] -> BIT, any_order(|| Operated::start("&", false))),
-    function!("bit_or", [BIT] -> BIT, any_order(|| Operated::start("|", false))),
-    function!("bit_xor", [BIT] -> BIT, any_order(|| Operated::start("#", false))),
-    function!("sum", [MONEY] -> MONEY, any_order(|| Operated::start("+", false))),
+    function!("sum", [INTERVAL] -> INTERVAL, any_order(|| OperatorFold::start("+", false))),
+    function!("avg", [INTERVAL] -> INTERVAL, any_order(|| OperatorFold::start("+", true))),
+    function!("bit_and", [BIT] -> BIT, any_order(|| OperatorFold::start("&", false))),
+    function!("bit_or", [BIT] -> BIT, any_order(|| OperatorFold::start("|", false))),
+    function!("bit_xor", [BIT] -> BIT, any_order(|| OperatorFold::start("#", false))),
+    function!("sum", [MONEY] -> MONEY, any_order(|| OperatorFold::start("+", false))),
 ];
 
-struct Operated {
+struct OperatorFold {
     operator: &'static str,
     average: bool,
     value: Datum,
     count: i64,
 }
 
-impl Operated {
+impl OperatorFold {
     fn start(operator: &'static str, average: bool) -> Box<dyn State> {
-        Box::new(Operated { operator, average, value: Datum::Null, count: 0 })
+        Box::new(OperatorFold { operator, average, value: Datum::Null, count: 0 })
     }
 }
 
-impl State for Operated {
+impl State for OperatorFold {
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
         self.value = match std::mem::take(&mut self.value) {

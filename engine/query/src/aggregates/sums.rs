@@ -5,7 +5,7 @@ use sextant_values::{Datum, Numeric, SqlError, SqlResult, function, oids};
 
 use super::counts::Fold;
 use super::deviation::Floats;
-use super::{Aggregate, Part, State, StateCx, any_order, in_order};
+use super::{Aggregate, PartialAggregate, State, StateCx, any_order, in_order};
 
 pub(super) const ALL: &[Aggregate] = &[
     function!("sum", [INT2] -> INT8, any_order(|| Integers::start(false))),
@@ -52,8 +52,8 @@ impl State for Integers {
         Ok(true)
     }
 
-    fn join(&mut self, part: Part, _: &StateCx<'_>) -> SqlResult<()> {
-        if let Part::Integers(sum, rows) = part {
+    fn join(&mut self, part: PartialAggregate, _: &StateCx<'_>) -> SqlResult<()> {
+        if let PartialAggregate::Integers(sum, rows) = part {
             self.sum += sum;
             self.count += rows;
         }
@@ -140,8 +140,8 @@ impl State for Numerics {
         }
     }
 
-    fn join(&mut self, part: Part, _: &StateCx<'_>) -> SqlResult<()> {
-        if let Part::Numerics(sum, rows) = part {
+    fn join(&mut self, part: PartialAggregate, _: &StateCx<'_>) -> SqlResult<()> {
+        if let PartialAggregate::Numerics(sum, rows) = part {
             self.total.add(&sum);
             self.total.count += rows - 1;
         }

@@ -57,7 +57,7 @@ impl WindowFunction {
     }
 
     /// Whether the function reads the window frame rather than the whole partition.
-    pub fn is_of_frame(self) -> bool {
+    pub fn uses_frame(self) -> bool {
         matches!(self, W::FirstValue | W::LastValue | W::NthValue)
     }
 }

@@ -9,11 +9,11 @@ use sextant_values::key::KeyOrder;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::rel::SortKey;
-use super::routine::MadeCall;
+use super::routine::UserAggregateCall;
 use super::select::key_order;
-use super::{Binder, MadeAggregate, Scope, Typed};
+use super::{Binder, Scope, TypedExpr, UserAggregate};
 use crate::aggregates;
-use crate::aggregates::{Aggregate, Takes};
+use crate::aggregates::{Aggregate, InputOrder};
 use crate::expr::Expr;
 use crate::expr::cast::Context;
 
@@ -22,7 +22,7 @@ use crate::expr::cast::Context;
 pub struct AggregateCall {
     pub aggregate: &'static Aggregate,
     /// The definition of the aggregate, if it is user-defined.
-    pub made: Option<Arc<MadeAggregate>>,
+    pub user_defined: Option<Arc<UserAggregate>>,
     /// The aggregated arguments, evaluated for each input row.
     pub args: Vec<Expr>,
     /// The direct arguments of an ordered-set aggregate, evaluated once per group. After grouping they refer to the group keys.
@@ -39,7 +39,7 @@ pub struct AggregateCall {
 impl PartialEq for AggregateCall {
     fn eq(&self, other: &AggregateCall) -> bool {
         std::ptr::eq(self.aggregate, other.aggregate)
-            && self.made == other.made
+            && self.user_defined == other.user_defined
             && (&self.args, &self.direct, &self.types) == (&other.args, &other.direct, &other.types)
             && (self.distinct, &self.order, &self.filter) == (other.distinct, &other.order, &other.filter)
     }
@@ -47,8 +47,8 @@ impl PartialEq for AggregateCall {
 
 impl AggregateCall {
     /// Whether this is a built-in ordered-set or hypothetical-set aggregate, which requires WITHIN GROUP.
-    pub fn is_over_sorted(&self) -> bool {
-        matches!(self.aggregate.run.takes, Takes::Sorted(_) | Takes::Hypothetical)
+    pub fn is_ordered_set(&self) -> bool {
+        matches!(self.aggregate.run.input_order, InputOrder::OrderedSet(_) | InputOrder::Hypothetical)
     }
 
     /// Returns the expressions evaluated for each input row: arguments, FILTER and ORDER BY.
@@ -62,14 +62,14 @@ impl AggregateCall {
     }
 
     /// Returns all expressions of the call, including the direct arguments.
-    pub(super) fn looks_at(&mut self) -> Vec<&mut Expr> {
+    pub(super) fn all_exprs_mut(&mut self) -> Vec<&mut Expr> {
         let own = self.args.iter_mut().chain(&mut self.filter).chain(&mut self.direct);
         own.chain(self.order.iter_mut().map(|by| &mut by.expr)).collect()
     }
 }
 
 /// The parts of a WITHIN GROUP call: direct arguments, ORDER BY items and FILTER.
-type Within = (Vec<Typed>, Vec<(Typed, KeyOrder)>, Option<Expr>);
+type WithinGroupParts = (Vec<TypedExpr>, Vec<(TypedExpr, KeyOrder)>, Option<Expr>);
 
 fn needs_star(name: &str) -> SqlError {
     let message = format!("{name}(*) must be used to call a parameterless aggregate function");
@@ -78,10 +78,10 @@ fn needs_star(name: &str) -> SqlError {
 
 impl Binder<'_> {
     /// Binds an aggregate call and registers it with the query level that it belongs to.
-    pub(super) fn aggregate(&mut self, function: &FunctionCall, scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn aggregate(&mut self, function: &FunctionCall, scope: &Scope) -> SqlResult<TypedExpr> {
         // Aggregate calls cannot be nested.
         let calls = self.aggregates.take();
-        let before = self.arguments_around();
+        let before = self.outer_argument_counts();
         let outer = std::mem::replace(&mut self.no_aggregate, "aggregate function calls cannot be nested");
         let no_sets = "aggregate function calls cannot contain set-returning function calls";
         let no_windows = "aggregate function calls cannot contain window function calls";
@@ -92,8 +92,8 @@ impl Binder<'_> {
         self.aggregates = calls;
         let call = call?;
         let result = call.result;
-        let call = match self.aggregate_around(call, &before)? {
-            Ok(passed) => return Ok(Typed::new(passed, result)),
+        let call = match self.assign_aggregate_level(call, &before)? {
+            Ok(passed) => return Ok(TypedExpr::new(passed, result)),
             Err(own) => own,
         };
         let Some(calls) = &mut self.aggregates else {
@@ -105,7 +105,7 @@ impl Binder<'_> {
             calls.push(call);
             calls.len() - 1
         });
-        Ok(Typed::new(Expr::Aggregate(n), result))
+        Ok(TypedExpr::new(Expr::Aggregate(n), result))
     }
 
     /// Binds an aggregate call without registering it. The caller decides whether its arguments may contain other aggregates.
@@ -135,14 +135,14 @@ impl Binder<'_> {
             order.push((typed, key_order(item)?));
         }
         if !function.within_group.is_empty() {
-            return match self.made_within(function, args, order, filter)? {
+            return match self.user_ordered_set_call(function, args, order, filter)? {
                 Ok(call) => Ok(call),
-                Err((args, order, filter)) => self.over_sorted(name, args, order, filter),
+                Err((args, order, filter)) => self.ordered_set_call(name, args, order, filter),
             };
         }
         let written: Vec<Expr> = args.iter().map(|arg| arg.expr.clone()).collect();
-        let args = match self.made_called(function, args)? {
-            Ok(MadeCall { made, args, types, result }) => {
+        let args = match self.resolve_user_aggregate(function, args)? {
+            Ok(UserAggregateCall { made, args, types, result }) => {
                 if types.is_empty() && !function.star {
                     return Err(needs_star(name));
                 }
@@ -150,12 +150,12 @@ impl Binder<'_> {
                     let message = format!("WITHIN GROUP is required for ordered-set aggregate {name}");
                     return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
                 }
-                let order = self.order_within(function, order, (&written, &args, &types))?;
-                let (aggregate, made) = (&aggregates::MADE, Some(Arc::new(made)));
+                let order = self.aggregate_order_by(function, order, (&written, &args, &types))?;
+                let (aggregate, made) = (&aggregates::USER_DEFINED_AGGREGATE, Some(Arc::new(made)));
                 let (direct, distinct) = (Vec::new(), function.distinct);
                 return Ok(AggregateCall {
                     aggregate,
-                    made,
+                    user_defined: made,
                     args,
                     direct,
                     types,
@@ -168,30 +168,40 @@ impl Binder<'_> {
             Err(args) => args,
         };
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
-        let has_plain_star = aggregates::named(name).iter().any(|of| of.args.is_empty());
+        let has_plain_star = aggregates::overloads(name).iter().any(|of| of.args.is_empty());
         if given.is_empty() && !function.star && has_plain_star {
             return Err(needs_star(name));
         }
         let call = aggregates::find(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
         let Resolved { function: aggregate, mut types, mut result } = call;
-        let collation = self.together(&args)?.collation;
+        let collation = self.common_collation(&args)?.collation;
         let compares = function.distinct || aggregates::is_greatest(aggregate).is_some();
         for ty in &mut types {
             let own = ty.with_collation(collation);
-            let collated = if function.distinct { self.arranged(own) } else { self.ordered(own) };
+            let collated =
+                if function.distinct { self.sort_key_type(own) } else { self.comparison_type(own) };
             *ty = collated.or_else(|error| if compares { Err(error) } else { Ok(*ty) })?;
         }
         result = result.with_collation(collation);
         let args = self.coerce_all(args, &types)?;
-        let order = self.order_within(function, order, (&written, &args, &types))?;
+        let order = self.aggregate_order_by(function, order, (&written, &args, &types))?;
         let (direct, distinct, made) = (Vec::new(), function.distinct, None);
-        let mut call =
-            AggregateCall { aggregate, made, args, direct, types, distinct, order, filter, result };
-        if call.is_over_sorted() {
+        let mut call = AggregateCall {
+            aggregate,
+            user_defined: made,
+            args,
+            direct,
+            types,
+            distinct,
+            order,
+            filter,
+            result,
+        };
+        if call.is_ordered_set() {
             let message = format!("WITHIN GROUP is required for ordered-set aggregate {name}");
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
-        if aggregate.run.takes == Takes::AnyOrder {
+        if aggregate.run.input_order == InputOrder::AnyOrder {
             call.order.clear();
         }
         Ok(call)
@@ -199,21 +209,27 @@ impl Binder<'_> {
 
     /// Binds a WITHIN GROUP call of a user-defined aggregate, or returns the inputs unchanged if no such aggregate matches. As in
     /// PostgreSQL, the aggregate receives its rows unsorted.
-    fn made_within(
+    fn user_ordered_set_call(
         &mut self,
         function: &FunctionCall,
-        direct: Vec<Typed>,
-        order: Vec<(Typed, KeyOrder)>,
+        direct: Vec<TypedExpr>,
+        order: Vec<(TypedExpr, KeyOrder)>,
         filter: Option<Expr>,
-    ) -> SqlResult<Result<AggregateCall, Within>> {
-        if self.made_meant(function).iter().all(|one| one.aggregate().is_none_or(|of| of.direct.is_none())) {
+    ) -> SqlResult<Result<AggregateCall, WithinGroupParts>> {
+        if self
+            .user_aggregate_candidates(function)
+            .iter()
+            .all(|one| one.aggregate().is_none_or(|of| of.direct.is_none()))
+        {
             return Ok(Err((direct, order, filter)));
         }
         let mut plain = function.clone();
         let sorted = plain.within_group.drain(..).map(|by| by.value);
         plain.args.extend(sorted.map(|value| Argument { name: None, at: value.at, value }));
         let all = direct.iter().chain(order.iter().map(|(typed, _)| typed)).cloned().collect();
-        let Ok(MadeCall { made, mut args, types, result }) = self.made_called(&plain, all)? else {
+        let Ok(UserAggregateCall { made, mut args, types, result }) =
+            self.resolve_user_aggregate(&plain, all)?
+        else {
             return Ok(Err((direct, order, filter)));
         };
         let Some(count) = made.direct else {
@@ -223,8 +239,8 @@ impl Binder<'_> {
         };
         let sorted = args.split_off(count);
         Ok(Ok(AggregateCall {
-            aggregate: &aggregates::MADE,
-            made: Some(Arc::new(made)),
+            aggregate: &aggregates::USER_DEFINED_AGGREGATE,
+            user_defined: Some(Arc::new(made)),
             args: sorted,
             direct: args,
             types,
@@ -237,17 +253,17 @@ impl Binder<'_> {
 
     /// Binds the ORDER BY of an aggregate call. A sort key that matches an argument is sorted in the type that the argument is
     /// coerced to.
-    fn order_within(
+    fn aggregate_order_by(
         &mut self,
         function: &FunctionCall,
-        order: Vec<(Typed, KeyOrder)>,
+        order: Vec<(TypedExpr, KeyOrder)>,
         (written, args, types): (&[Expr], &[Expr], &[SqlType]),
     ) -> SqlResult<Vec<SortKey>> {
         let mut by = Vec::with_capacity(order.len());
         for (typed, order) in order {
             let at = typed.at;
-            let Typed { expr, ty, .. } = self.known(typed)?;
-            let ty = self.arranged(ty)?;
+            let TypedExpr { expr, ty, .. } = self.unknown_to_text(typed)?;
+            let ty = self.sort_key_type(ty)?;
             let place = written.iter().position(|arg| *arg == expr).filter(|n| *n < args.len());
             by.push(match place {
                 Some(n) => {
@@ -256,7 +272,9 @@ impl Binder<'_> {
                 None if function.distinct => {
                     let message =
                         "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list";
-                    return Err(self.placed(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message), at));
+                    return Err(
+                        self.with_position(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message), at)
+                    );
                 }
                 None => SortKey { expr, ty, order },
             });
@@ -265,18 +283,19 @@ impl Binder<'_> {
     }
 
     /// Binds a built-in ordered-set aggregate: `name(direct) WITHIN GROUP (ORDER BY ...)`.
-    fn over_sorted(
+    fn ordered_set_call(
         &mut self,
         name: &str,
-        mut direct: Vec<Typed>,
-        order: Vec<(Typed, KeyOrder)>,
+        mut direct: Vec<TypedExpr>,
+        order: Vec<(TypedExpr, KeyOrder)>,
         filter: Option<Expr>,
     ) -> SqlResult<AggregateCall> {
-        let (mut keys, orders): (Vec<Typed>, Vec<KeyOrder>) = order.into_iter().unzip();
-        let types = |direct: &[Typed], keys: &[Typed]| -> Vec<SqlType> {
+        let (mut keys, orders): (Vec<TypedExpr>, Vec<KeyOrder>) = order.into_iter().unzip();
+        let types = |direct: &[TypedExpr], keys: &[TypedExpr]| -> Vec<SqlType> {
             direct.iter().chain(keys).map(|arg| arg.ty).collect()
         };
-        let is_hypothetical = aggregates::named(name).iter().any(|of| of.run.takes == Takes::Hypothetical);
+        let is_hypothetical =
+            aggregates::overloads(name).iter().any(|of| of.run.input_order == InputOrder::Hypothetical);
         if is_hypothetical {
             if direct.len() != keys.len() {
                 let hint = format!(
@@ -297,15 +316,15 @@ impl Binder<'_> {
         let (given, count) = (types(&direct, &keys), direct.len());
         let call = aggregates::find(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
         let Resolved { function: aggregate, mut types, result } = call;
-        let collation = self.together(direct.iter().chain(&keys))?.collation;
+        let collation = self.common_collation(direct.iter().chain(&keys))?.collation;
         for ty in &mut types {
-            *ty = self.ordered(ty.with_collation(collation))?;
+            *ty = self.comparison_type(ty.with_collation(collation))?;
         }
         let result = result.with_collation(collation);
-        let fits = match aggregate.run.takes {
-            Takes::Sorted(wanted) => wanted == count,
-            Takes::Hypothetical => true,
-            Takes::AnyOrder | Takes::Order => false,
+        let fits = match aggregate.run.input_order {
+            InputOrder::OrderedSet(wanted) => wanted == count,
+            InputOrder::Hypothetical => true,
+            InputOrder::AnyOrder | InputOrder::OrderSensitive => false,
         };
         if !fits {
             let message = format!("{name} is not an ordered-set aggregate, so it cannot have WITHIN GROUP");
@@ -317,10 +336,20 @@ impl Binder<'_> {
         let by = args.iter().zip(&types[count..]).zip(orders);
         let order = by.map(|((expr, ty), order)| SortKey { expr: expr.clone(), ty: *ty, order }).collect();
         let (made, distinct) = (None, false);
-        Ok(AggregateCall { aggregate, made, args, direct, types, distinct, order, filter, result })
+        Ok(AggregateCall {
+            aggregate,
+            user_defined: made,
+            args,
+            direct,
+            types,
+            distinct,
+            order,
+            filter,
+            result,
+        })
     }
 
-    pub(super) fn coerce_all(&mut self, args: Vec<Typed>, types: &[SqlType]) -> SqlResult<Vec<Expr>> {
+    pub(super) fn coerce_all(&mut self, args: Vec<TypedExpr>, types: &[SqlType]) -> SqlResult<Vec<Expr>> {
         let args = args.into_iter().zip(types);
         args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr)).collect()
     }

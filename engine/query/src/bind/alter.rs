@@ -4,7 +4,7 @@ use sextant_catalog::{ColumnInfo, TableInfo};
 use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::{Binder, Declared, Scope, Typed};
+use super::{Binder, ResolvedType, Scope, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Expr, cast};
 
@@ -14,14 +14,14 @@ fn mismatch(message: String) -> SqlError {
 
 impl Binder<'_> {
     /// Binds the expression with which ALTER COLUMN TYPE computes the new value of column `n` from the old row.
-    pub fn conversion(
+    pub fn column_type_conversion(
         &mut self,
         table: &TableInfo,
         n: usize,
-        to: &Declared,
+        to: &ResolvedType,
         using: Option<&ast::Expr>,
     ) -> SqlResult<Expr> {
-        let Declared { ty: to, user } = to;
+        let ResolvedType { ty: to, user } = to;
         let to = *to;
         let column = &table.columns[n];
         let scope = Scope::of_table(table, &table.name);
@@ -29,10 +29,10 @@ impl Binder<'_> {
         self.no_aggregate = "aggregate functions are not allowed in transform expressions";
         let value = match using {
             Some(expr) => self.expr(expr, &scope)?,
-            None => Typed::new(Expr::Column(n), column.ty),
+            None => TypedExpr::new(Expr::Column(n), column.ty),
         };
-        self.refuse_outside(subqueries, &value.expr, "transform expression")?;
-        let shown = self.shown(to);
+        self.reject_subqueries_and_params(subqueries, &value.expr, "transform expression")?;
+        let shown = self.type_display_name(to);
         let spelled = if to.is_enum() { shown.clone() } else { to.spelled() };
         let cannot = |_| {
             let name = &column.name;
@@ -48,18 +48,18 @@ impl Binder<'_> {
             }
         };
         match self.coerce(value, to, Context::Assignment) {
-            Ok(typed) => Ok(self.value_of_declared(typed, user.as_deref())?.expr),
+            Ok(typed) => Ok(self.coerce_to_domain(typed, user.as_deref())?.expr),
             Err(error) if error.sqlstate == sqlstate::CANNOT_COERCE => Err(cannot(error)),
             Err(error) => Err(error),
         }
     }
 
     /// Checks that a column's DEFAULT can be cast to the column's new type.
-    pub fn default_after(&mut self, column: &ColumnInfo, to: &Declared) -> SqlResult<()> {
+    pub fn check_default_for_new_type(&mut self, column: &ColumnInfo, to: &ResolvedType) -> SqlResult<()> {
         if column.default.is_none() {
             return Ok(());
         }
-        let shown = self.shown(to.ty);
+        let shown = self.type_display_name(to.ty);
         let cannot = || {
             mismatch(format!(
                 "default for column \"{}\" cannot be cast automatically to type {shown}",

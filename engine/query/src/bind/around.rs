@@ -9,14 +9,14 @@ use std::sync::Arc;
 use sextant_catalog::row_shape;
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::grouping::ungrouped;
+use super::grouping::invalid_grouping_argument;
 use super::locking::{is_hidden, is_id};
 use super::select::{Output, all_columns};
-use super::{AggregateCall, Binder, Scope, ScopeColumn, Typed};
+use super::{AggregateCall, Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::Expr;
 
 /// An enclosing query level, or the FROM items that precede a LATERAL item.
-pub(super) struct Around {
+pub(super) struct OuterLevel {
     scope: Scope,
     /// The values that the inner query uses from this level, as expressions over this level's columns or arguments.
     args: Vec<Expr>,
@@ -29,13 +29,13 @@ pub(super) struct Around {
 
 impl Binder<'_> {
     /// Runs `f` with `scope` as an enclosing query level. Returns the result of `f` and the outer references that it made.
-    pub(super) fn looking_at<T>(
+    pub(super) fn with_outer_scope<T>(
         &mut self,
         scope: &Scope,
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
     ) -> SqlResult<(T, Vec<Expr>)> {
         let aggregates = self.aggregates.take();
-        self.around.push(Around { scope: scope.clone(), args: Vec::new(), hidden: false, aggregates });
+        self.around.push(OuterLevel { scope: scope.clone(), args: Vec::new(), hidden: false, aggregates });
         let result = f(self);
         let around = self.around.pop();
         let (args, aggregates) = around.map(|around| (around.args, around.aggregates)).unwrap_or_default();
@@ -44,19 +44,19 @@ impl Binder<'_> {
     }
 
     /// Returns the current number of arguments of each enclosing level.
-    pub(super) fn arguments_around(&self) -> Vec<usize> {
+    pub(super) fn outer_argument_counts(&self) -> Vec<usize> {
         self.around.iter().map(|around| around.args.len()).collect()
     }
 
     /// Assigns an aggregate call to the innermost query level whose columns it references. Returns the outer reference that
     /// replaces the call, or the call itself if it belongs to the current query. `before` holds the argument counts from before
     /// the call was bound.
-    pub(super) fn aggregate_around(
+    pub(super) fn assign_aggregate_level(
         &mut self,
         mut call: AggregateCall,
         before: &[usize],
     ) -> SqlResult<Result<Expr, AggregateCall>> {
-        let Some(level) = self.level_of(call.looks_at(), before) else { return Ok(Err(call)) };
+        let Some(level) = self.level_of(call.all_exprs_mut(), before) else { return Ok(Err(call)) };
         let Some(calls) = &mut self.around[level].aggregates else {
             return Err(SqlError::new(sqlstate::GROUPING_ERROR, self.no_aggregate));
         };
@@ -64,21 +64,21 @@ impl Binder<'_> {
             calls.push(call);
             calls.len() - 1
         });
-        Ok(Ok(self.passed(level, Expr::Aggregate(n))))
+        Ok(Ok(self.outer_reference(level, Expr::Aggregate(n))))
     }
 
     /// Returns an outer reference for a GROUPING call that belongs to an enclosing query, or the arguments unchanged if the call
     /// belongs to the current query.
-    pub(super) fn grouping_around(
+    pub(super) fn assign_grouping_level(
         &mut self,
         mut args: Vec<Expr>,
         before: &[usize],
     ) -> SqlResult<Result<Expr, Vec<Expr>>> {
         let Some(level) = self.level_of(args.iter_mut().collect(), before) else { return Ok(Err(args)) };
         if self.around[level].aggregates.is_none() {
-            return Err(ungrouped());
+            return Err(invalid_grouping_argument());
         }
-        Ok(Ok(self.passed(level, Expr::Grouping(args))))
+        Ok(Ok(self.outer_reference(level, Expr::Grouping(args))))
     }
 
     /// Finds the innermost enclosing level whose columns `exprs` reference, and rewrites `exprs` for that level. Returns `None` if
@@ -97,7 +97,7 @@ impl Binder<'_> {
         while level > 0 && !looks(&exprs, is_own) && looks(&exprs, is_outer) {
             level -= 1;
             let args = &self.around[level].args;
-            exprs.iter_mut().for_each(|expr| expr.enter_around(args));
+            exprs.iter_mut().for_each(|expr| expr.substitute_outer_refs(args));
         }
         // Drop the arguments that were added only for these expressions.
         for (around, count) in self.around.iter_mut().zip(before).skip(level) {
@@ -107,7 +107,7 @@ impl Binder<'_> {
     }
 
     /// Runs `f` with the sibling items of the FROM clause hidden, as required for an item without LATERAL.
-    pub(super) fn apart<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
+    pub(super) fn without_lateral<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
         let beside = self.from_base..self.around.len();
         let hidden: Vec<usize> =
             beside.filter(|n| !std::mem::replace(&mut self.around[*n].hidden, true)).collect();
@@ -118,7 +118,7 @@ impl Binder<'_> {
 
     /// Passes an expression of the enclosing `level` down as an argument of every level in between, and returns the outer
     /// reference to it.
-    pub(super) fn passed(&mut self, level: usize, mut expr: Expr) -> Expr {
+    pub(super) fn outer_reference(&mut self, level: usize, mut expr: Expr) -> Expr {
         for around in &mut self.around[level..] {
             let known = around.args.iter().position(|arg| *arg == expr);
             let n = known.unwrap_or_else(|| {
@@ -133,19 +133,19 @@ impl Binder<'_> {
     /// Resolves a name that is not a column of `scope`: first as an outer column, then as a whole-row reference. Returns `error`
     /// if it is neither.
     #[inline(never)]
-    pub(super) fn elsewhere(
+    pub(super) fn resolve_outer_or_whole_row(
         &mut self,
         (table, name): (Option<&str>, &str),
         scope: &Scope,
         error: SqlError,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let is_open = |error: &SqlError| match table {
             Some(_) => error.sqlstate == sqlstate::UNDEFINED_TABLE,
             None => error.sqlstate == sqlstate::UNDEFINED_COLUMN,
         };
         if !is_open(&error) {
             let row = table.and_then(|table| self.whole_row(table, scope));
-            let called = row.map(|row| self.called_on(&row, name)).transpose()?.flatten();
+            let called = row.map(|row| self.field_as_function_call(&row, name)).transpose()?.flatten();
             return called.ok_or(error);
         }
         for level in (0..self.around.len()).rev().filter(|n| !self.around[*n].hidden).collect::<Vec<_>>() {
@@ -153,13 +153,13 @@ impl Binder<'_> {
                 Ok(n) => {
                     self.note_column(&self.around[level].scope.columns[n]);
                     let typed = self.around[level].scope.typed(n);
-                    return Ok(Typed { expr: self.passed(level, typed.expr), ..typed });
+                    return Ok(TypedExpr { expr: self.outer_reference(level, typed.expr), ..typed });
                 }
                 Err(error) if is_open(&error) => {}
                 Err(error) => return Err(error),
             }
             if let (Some(n), "ctid") = (self.around[level].scope.hidden(table, is_id), name) {
-                return Ok(Typed::new(self.passed(level, Expr::Column(n)), SqlType::TID));
+                return Ok(TypedExpr::new(self.outer_reference(level, Expr::Column(n)), SqlType::TID));
             }
         }
         let row = if table.is_none() { self.whole_row(name, scope) } else { None };
@@ -167,13 +167,14 @@ impl Binder<'_> {
     }
 
     /// Expands `t.*` in a select list, where `t` is a table of an enclosing query.
-    pub(super) fn all_around(&mut self, table: &str) -> Vec<Output> {
+    pub(super) fn expand_outer_star(&mut self, table: &str) -> Vec<Output> {
         let mut found = Vec::new();
         for level in (0..self.around.len()).rev().filter(|n| !self.around[*n].hidden).collect::<Vec<_>>() {
             all_columns(&self.around[level].scope, Some(table), &mut found);
             if !found.is_empty() {
                 let passed = |output: Output| {
-                    let typed = Typed { expr: self.passed(level, output.typed.expr), ..output.typed };
+                    let typed =
+                        TypedExpr { expr: self.outer_reference(level, output.typed.expr), ..output.typed };
                     Output { typed, ..output }
                 };
                 return found.into_iter().map(passed).collect();
@@ -183,19 +184,19 @@ impl Binder<'_> {
     }
 
     /// Binds a whole-row reference: `t` or `t.*`.
-    pub(super) fn whole_row(&mut self, table: &str, scope: &Scope) -> Option<Typed> {
+    pub(super) fn whole_row(&mut self, table: &str, scope: &Scope) -> Option<TypedExpr> {
         if let Some(row) = self.row_of(table, scope) {
             return Some(row);
         }
         for level in (0..self.around.len()).rev().filter(|n| !self.around[*n].hidden).collect::<Vec<_>>() {
             if let Some(row) = self.row_of(table, &self.around[level].scope) {
-                return Some(Typed { expr: self.passed(level, row.expr), ..row });
+                return Some(TypedExpr { expr: self.outer_reference(level, row.expr), ..row });
             }
         }
         None
     }
 
-    fn row_of(&self, table: &str, scope: &Scope) -> Option<Typed> {
+    fn row_of(&self, table: &str, scope: &Scope) -> Option<TypedExpr> {
         let is_of_row =
             |c: &&(usize, &ScopeColumn)| c.1.table == table && !c.1.name.is_empty() && !is_hidden(c.1);
         let columns: Vec<_> = scope.columns.iter().enumerate().filter(|c| is_of_row(&c)).collect();
@@ -214,12 +215,12 @@ impl Binder<'_> {
         let ty = shape.ty;
         let fields = columns.iter().map(|(n, _)| Expr::Column(*n)).collect();
         let row = Expr::Row(Arc::new(shape), fields);
-        if !scope.left_out.iter().any(|left_out| left_out == table) {
-            return Some(Typed::new(row, ty));
+        if !scope.nullable_tables.iter().any(|left_out| left_out == table) {
+            return Some(TypedExpr::new(row, ty));
         }
         let witnesses = columns.iter().map(|(n, _)| *n).chain(scope.presence_of(table));
         let is_there = witnesses.map(|n| Expr::IsNull(true, Box::new(Expr::Column(n))));
         let there = vec![(Expr::Or(is_there.collect()), row)];
-        Some(Typed::new(Expr::Case(there, Box::new(Expr::Const(Datum::Null))), ty))
+        Some(TypedExpr::new(Expr::Case(there, Box::new(Expr::Const(Datum::Null))), ty))
     }
 }

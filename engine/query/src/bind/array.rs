@@ -7,16 +7,16 @@ use sextant_parser::ast::{ExprKind, Subscript};
 use sextant_values::functions::resolve::Resolved;
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::operator::call_with;
-use super::routine::Called;
-use super::{Binder, Scope, Typed};
+use super::operator::placeholder_call;
+use super::routine::RoutineResolution;
+use super::{Binder, Scope, TypedExpr};
 use crate::expr::Expr;
 use crate::expr::cast::Context;
 use crate::functions;
 
 impl Binder<'_> {
     /// Binds `ARRAY[a, b]`.
-    pub(super) fn array(&mut self, items: &[ast::Expr], scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn array(&mut self, items: &[ast::Expr], scope: &Scope) -> SqlResult<TypedExpr> {
         if items.is_empty() {
             let message = "cannot determine type of empty array";
             return Err(SqlError::new(sqlstate::INDETERMINATE_DATATYPE, message)
@@ -32,7 +32,7 @@ impl Binder<'_> {
         items: &[ast::Expr],
         element: SqlType,
         scope: &Scope,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let mut values = Vec::with_capacity(items.len());
         let mut wanted = element;
         for item in items {
@@ -49,31 +49,37 @@ impl Binder<'_> {
     }
 
     /// Builds an array of `items`, with element type `wanted` or else their common type.
-    pub(super) fn array_of(&mut self, items: Vec<Typed>, wanted: Option<SqlType>) -> SqlResult<Typed> {
+    pub(super) fn array_of(
+        &mut self,
+        items: Vec<TypedExpr>,
+        wanted: Option<SqlType>,
+    ) -> SqlResult<TypedExpr> {
         let count = items.len();
         let (args, element) = match wanted {
             Some(element) => {
                 let convert =
-                    |item: Typed| self.coerce(item, element, Context::Explicit).map(|typed| typed.expr);
+                    |item: TypedExpr| self.coerce(item, element, Context::Explicit).map(|typed| typed.expr);
                 (items.into_iter().map(convert).collect::<SqlResult<Vec<_>>>()?, element)
             }
             None => self.unify(items, "ARRAY")?,
         };
         let result = if element.is_array() { Some(element) } else { element.array() };
         let result = result.ok_or_else(|| {
-            let message = format!("could not find array type for data type {}", self.shown(element));
+            let message =
+                format!("could not find array type for data type {}", self.type_display_name(element));
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
         })?;
         let types = vec![element; count];
-        let call = crate::expr::Call { function: &functions::ARRAY, args, types, result, spread: false };
-        Ok(self.fold(Typed::new(Expr::Call(Box::new(call)), result)))
+        let call =
+            crate::expr::Call { function: &functions::ARRAY, args, types, result, expands_variadic: false };
+        Ok(self.fold(TypedExpr::new(Expr::Call(Box::new(call)), result)))
     }
 
     /// Binds a subscript of a `name` value, where `name[0]` is the first character. Client tools use this in catalog queries.
-    fn letter(&mut self, name: Typed, index: &ast::Expr, scope: &Scope) -> SqlResult<Typed> {
+    fn name_subscript(&mut self, name: TypedExpr, index: &ast::Expr, scope: &Scope) -> SqlResult<TypedExpr> {
         let index = self.expr(index, scope)?;
         let index = self.coerce(index, SqlType::INT4, Context::Assignment)?;
-        let one = || Typed::new(Expr::Const(Datum::Int4(1)), SqlType::INT4);
+        let one = || TypedExpr::new(Expr::Const(Datum::Int4(1)), SqlType::INT4);
         let place = self.binary("+", index, one())?;
         let text = self.coerce(name, SqlType::TEXT, Context::Explicit)?;
         let letter = self.call("substr", vec![text, place, one()])?;
@@ -86,7 +92,7 @@ impl Binder<'_> {
         arg: &ast::Expr,
         subscripts: &[Subscript],
         scope: &Scope,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let array = self.expr(arg, scope)?;
         if array.ty.oid == oids::JSONB {
             return self.json_subscript(array, subscripts, scope);
@@ -96,7 +102,7 @@ impl Binder<'_> {
             return self.call("->", vec![array, name]);
         }
         if let (oids::NAME, [Subscript::Index(index)]) = (array.ty.oid, subscripts) {
-            return self.letter(array, index, scope);
+            return self.name_subscript(array, index, scope);
         }
         if let (oids::POINT, [Subscript::Index(index)]) = (array.ty.oid, subscripts) {
             let index = self.expr(index, scope)?;
@@ -105,7 +111,7 @@ impl Binder<'_> {
         let Some(element) = array.ty.element() else {
             let message = format!(
                 "cannot subscript type {} because it does not support subscripting",
-                self.shown(array.ty)
+                self.type_display_name(array.ty)
             );
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
         };
@@ -118,7 +124,7 @@ impl Binder<'_> {
                     let typed = binder.expr(bound, scope)?;
                     (binder.coerce(typed, SqlType::INT4, Context::Assignment)?, SqlType::INT4)
                 }
-                None => (Typed::new(Expr::Const(Datum::Null), SqlType::VOID), SqlType::VOID),
+                None => (TypedExpr::new(Expr::Const(Datum::Null), SqlType::VOID), SqlType::VOID),
             };
             args.push(bound);
             types.push(ty);
@@ -141,11 +147,16 @@ impl Binder<'_> {
         }
         let (function, result) =
             if is_slice { (&*functions::SLICE, ty) } else { (&*functions::SUBSCRIPT, element) };
-        self.called(Resolved { function, types, result }, args, false)
+        self.build_call(Resolved { function, types, result }, args, false)
     }
 
     /// Binds jsonb subscripts, `j['a'][0]`, as a path extraction.
-    fn json_subscript(&mut self, json: Typed, subscripts: &[Subscript], scope: &Scope) -> SqlResult<Typed> {
+    fn json_subscript(
+        &mut self,
+        json: TypedExpr,
+        subscripts: &[Subscript],
+        scope: &Scope,
+    ) -> SqlResult<TypedExpr> {
         let mut args = vec![json];
         for subscript in subscripts {
             let step = self.json_step(subscript, scope)?;
@@ -155,7 +166,7 @@ impl Binder<'_> {
     }
 
     /// Binds one jsonb subscript and checks that it is an integer or a string.
-    pub(super) fn json_step(&mut self, subscript: &Subscript, scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn json_step(&mut self, subscript: &Subscript, scope: &Scope) -> SqlResult<TypedExpr> {
         let Subscript::Index(step) = subscript else {
             let message = "jsonb subscript does not support slices";
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
@@ -164,7 +175,7 @@ impl Binder<'_> {
         if !matches!(step.ty.oid, oids::INT2 | oids::INT4 | oids::INT8 | oids::UNKNOWN)
             && !step.ty.is_string()
         {
-            let message = format!("subscript type {} is not supported", self.shown(step.ty));
+            let message = format!("subscript type {} is not supported", self.type_display_name(step.ty));
             let hint = "jsonb subscript must be coercible to either integer or text.";
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message).hint(hint));
         }
@@ -172,7 +183,7 @@ impl Binder<'_> {
     }
 
     /// Binds the key of an hstore subscript, `h['a']`.
-    pub(super) fn hstore_step(&mut self, subscripts: &[&Subscript], scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn hstore_step(&mut self, subscripts: &[&Subscript], scope: &Scope) -> SqlResult<TypedExpr> {
         let [Subscript::Index(name)] = subscripts else {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "hstore allows only one subscript"));
         };
@@ -181,25 +192,25 @@ impl Binder<'_> {
     }
 
     /// Binds `ROW(a, b)`.
-    pub(super) fn row(&mut self, fields: &[ast::Expr], scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn row(&mut self, fields: &[ast::Expr], scope: &Scope) -> SqlResult<TypedExpr> {
         let mut values = Vec::with_capacity(fields.len());
         for field in self.fields(fields, scope)? {
-            values.push(self.known(field)?);
+            values.push(self.unknown_to_text(field)?);
         }
         let types: Vec<SqlType> =
             values.iter().map(|of| self.with_default_collation(of.ty).unwrap_or(of.ty)).collect();
         let shape = Arc::new(RowShape::anonymous(&types));
-        Ok(Typed::new(
+        Ok(TypedExpr::new(
             Expr::Row(shape, values.into_iter().map(|value| value.expr).collect()),
             SqlType::RECORD,
         ))
     }
 
     /// Binds the fields of a row constructor, expanding `t.*`.
-    pub(super) fn fields(&mut self, fields: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Typed>> {
+    pub(super) fn fields(&mut self, fields: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<TypedExpr>> {
         let mut values = Vec::with_capacity(fields.len());
         for field in fields {
-            match self.starred(field, scope)? {
+            match self.expand_star(field, scope)? {
                 Some(all) => values.extend(all),
                 None => values.push(self.expr(field, scope)?),
             }
@@ -208,7 +219,11 @@ impl Binder<'_> {
     }
 
     /// Expands `t.*` or `(row).*` in a list. For any other expression, binds nothing and returns `None`.
-    pub(super) fn starred(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<Typed>>> {
+    pub(super) fn expand_star(
+        &mut self,
+        expr: &ast::Expr,
+        scope: &Scope,
+    ) -> SqlResult<Option<Vec<TypedExpr>>> {
         if !matches!(expr.kind, ExprKind::Star(_) | ExprKind::AllFields(_)) {
             return Ok(None);
         }
@@ -217,11 +232,11 @@ impl Binder<'_> {
     }
 
     /// Returns all fields of a composite value, with their names.
-    pub(super) fn all_fields(&self, row: &Typed) -> SqlResult<Vec<(String, Typed)>> {
+    pub(super) fn all_fields(&self, row: &TypedExpr) -> SqlResult<Vec<(String, TypedExpr)>> {
         let shape = self.shape_of(row).ok_or_else(|| {
             let message = match row.ty.oid {
                 oids::RECORD => "record type has not been registered".to_owned(),
-                _ => format!("type {} is not composite", self.shown(row.ty)),
+                _ => format!("type {} is not composite", self.type_display_name(row.ty)),
             };
             SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
         })?;
@@ -238,21 +253,21 @@ impl Binder<'_> {
     }
 
     /// Binds `(row).field`.
-    pub(super) fn field(&mut self, arg: &ast::Expr, field: &str, scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn field(&mut self, arg: &ast::Expr, field: &str, scope: &Scope) -> SqlResult<TypedExpr> {
         let row = self.expr(arg, scope)?;
-        if let Some(typed) = self.field_called(field, std::slice::from_ref(&row)) {
+        if let Some(typed) = self.function_call_as_field(field, std::slice::from_ref(&row)) {
             return Ok(typed);
         }
-        if let Some(typed) = self.called_on(&row, field)? {
+        if let Some(typed) = self.field_as_function_call(&row, field)? {
             return Ok(typed);
         }
         let message = match row.ty.oid {
             oids::RECORD => format!("could not identify column \"{field}\" in record data type"),
             _ if row.ty.is_row() => {
-                format!("column \"{field}\" not found in data type {}", self.shown(row.ty))
+                format!("column \"{field}\" not found in data type {}", self.type_display_name(row.ty))
             }
             _ => {
-                let ty = self.shown(row.ty);
+                let ty = self.type_display_name(row.ty);
                 format!("column notation .{field} applied to type {ty}, which is not a composite type")
             }
         };
@@ -260,24 +275,29 @@ impl Binder<'_> {
     }
 
     /// Binds `row.f` as the call `f(row)`, if such a function exists.
-    pub(super) fn called_on(&mut self, row: &Typed, name: &str) -> SqlResult<Option<Typed>> {
-        let call = call_with(ast::ObjectName { parts: vec![name.to_owned()], at: ast::At(0) }, 1);
-        let mut routines = self.routines_called(&call.name);
+    pub(super) fn field_as_function_call(
+        &mut self,
+        row: &TypedExpr,
+        name: &str,
+    ) -> SqlResult<Option<TypedExpr>> {
+        let call =
+            placeholder_call(ast::ObjectName { parts: vec![name.to_owned()], at: ast::SourcePosition(0) }, 1);
+        let mut routines = self.routines_by_name(&call.name);
         routines.retain(|routine| routine.aggregate().is_none());
         if !row.ty.is_row() {
             return Ok(None);
         }
         match self.routine_for(&call, &routines, vec![row.clone()], false)? {
-            Called::Routine(callee, args) => self.routine_called(callee, args).map(Some),
-            Called::Other(args) => match functions::find(name, &[row.ty]) {
-                Ok(found) => self.called(found, args, false).map(Some),
+            RoutineResolution::Routine(callee, args) => self.build_routine_call(callee, args).map(Some),
+            RoutineResolution::Other(args) => match functions::find(name, &[row.ty]) {
+                Ok(found) => self.build_call(found, args, false).map(Some),
                 Err(_) => Ok(None),
             },
         }
     }
 
     /// Binds `f(row)` as the field selection `row.f`, if such a field exists.
-    pub(super) fn field_called(&self, name: &str, args: &[Typed]) -> Option<Typed> {
+    pub(super) fn function_call_as_field(&self, name: &str, args: &[TypedExpr]) -> Option<TypedExpr> {
         let [row] = args else { return None };
         let shape = self.shape_of(row)?;
         let known = self.known_fields(row.ty, &shape);
@@ -291,9 +311,9 @@ impl Binder<'_> {
 }
 
 /// Selects field `n` of a row. For a row constructor, returns the field's own expression.
-fn part(row: &Expr, n: usize, ty: SqlType) -> Typed {
+fn part(row: &Expr, n: usize, ty: SqlType) -> TypedExpr {
     match row {
-        Expr::Row(_, fields) => Typed::new(fields[n].clone(), ty),
-        row => Typed::new(Expr::Field(Box::new(row.clone()), n), ty),
+        Expr::Row(_, fields) => TypedExpr::new(fields[n].clone(), ty),
+        row => TypedExpr::new(Expr::Field(Box::new(row.clone()), n), ty),
     }
 }

@@ -1,13 +1,13 @@
 //! Binds SET assignments to whole columns, array elements and composite fields.
 
-use sextant_catalog::{ColumnInfo, Rights, TableInfo};
+use sextant_catalog::{ColumnInfo, PrivilegeSet, TableInfo};
 use sextant_parser::ast;
 use sextant_parser::ast::{Assignment, ColumnTarget, ExprKind, PathStep, Subscript};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::dml::{Given, refuse, undefined_in};
-use super::view::Target;
-use super::{Binder, Scope, Typed};
+use super::dml::{ValueOrDefault, reject_generated_always, undefined_column_in};
+use super::view::DmlTarget;
+use super::{Binder, Scope, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Call, Expr};
 use crate::functions;
@@ -17,31 +17,31 @@ pub(crate) type NewValues = Vec<(usize, Expr)>;
 
 /// The columns visible to the expressions of a data-modifying statement: the target row, followed by the columns of other
 /// relations.
-pub(super) struct Sight {
+pub(super) struct DmlScope {
     pub(super) scope: Scope,
     /// Expressions that read the other relations' columns from the run-time row.
-    pub(super) behind: Vec<Expr>,
+    pub(super) extra_columns: Vec<Expr>,
 }
 
 /// The scope in which subscripts of an assignment target are bound. `None` when the target is a routine's variable.
-pub(super) type Seen<'a> = Option<(&'a Target, &'a Sight)>;
+pub(super) type SubscriptScope<'a> = Option<(&'a DmlTarget, &'a DmlScope)>;
 
 /// The value assigned to a column.
 enum Value<'a> {
     Written(&'a ast::Expr),
     /// An already bound value: a subquery column or a field of a row.
-    Made(Typed),
+    Bound(TypedExpr),
 }
 
-impl Sight {
+impl DmlScope {
     /// Returns a scope that contains only the target row.
-    pub(super) fn of(target: &Target) -> Sight {
-        Sight { scope: target.scope.clone(), behind: Vec::new() }
+    pub(super) fn for_target(target: &DmlTarget) -> DmlScope {
+        DmlScope { scope: target.scope.clone(), extra_columns: Vec::new() }
     }
 
     /// Rewrites an expression over `scope` into an expression over the run-time row.
-    pub(super) fn place(&self, target: &Target, expr: Expr) -> Expr {
-        target.over_row(expr, &self.behind)
+    pub(super) fn to_runtime_row(&self, target: &DmlTarget, expr: Expr) -> Expr {
+        target.over_row(expr, &self.extra_columns)
     }
 }
 
@@ -50,8 +50,8 @@ impl Binder<'_> {
     pub(super) fn assignments(
         &mut self,
         assignments: &[Assignment],
-        target: &Target,
-        sight: &Sight,
+        target: &DmlTarget,
+        sight: &DmlScope,
     ) -> SqlResult<Vec<(usize, Expr)>> {
         let mut sets: Vec<(usize, Expr)> = Vec::new();
         // The columns in which only elements or fields are assigned.
@@ -59,9 +59,9 @@ impl Binder<'_> {
         for (column, value) in self.assigned(assignments, &sight.scope)? {
             let set = (|| {
                 let place = target.find(&column.name);
-                let place = place.ok_or_else(|| undefined_in(&column.name, &target.name))?;
+                let place = place.ok_or_else(|| undefined_column_in(&column.name, &target.name))?;
                 let n = target.column(place)?;
-                self.use_written(&target.way, place, Rights::UPDATE);
+                self.use_written(&target.write_path, place, PrivilegeSet::UPDATE);
                 let before = sets.iter().position(|(other, _)| *other == n);
                 if before.is_some() && (column.path.is_empty() || !parts.contains(&n)) {
                     let message = format!("multiple assignments to same column \"{}\"", column.name);
@@ -70,7 +70,7 @@ impl Binder<'_> {
                 let base = before.map_or(Expr::Column(n), |at| sets[at].1.clone());
                 Ok((n, before, self.set(column, value, (n, base), target, sight)?))
             })();
-            let (n, before, value) = set.map_err(|error| self.placed(error, column.at))?;
+            let (n, before, value) = set.map_err(|error| self.with_position(error, column.at))?;
             if !column.path.is_empty() && !parts.contains(&n) {
                 parts.push(n);
             }
@@ -101,26 +101,26 @@ impl Binder<'_> {
                 ExprKind::Row { fields, .. } => {
                     let mut values = Vec::with_capacity(columns.len());
                     for field in fields {
-                        match self.starred(field, scope)? {
-                            Some(all) => values.extend(all.into_iter().map(Value::Made)),
+                        match self.expand_star(field, scope)? {
+                            Some(all) => values.extend(all.into_iter().map(Value::Bound)),
                             None => values.push(Value::Written(field)),
                         }
                     }
                     values
                 }
                 ExprKind::Subquery(query) => {
-                    self.row_subquery(query, scope)?.into_iter().map(Value::Made).collect()
+                    self.row_subquery(query, scope)?.into_iter().map(Value::Bound).collect()
                 }
                 _ => {
                     let message =
                         "source for a multiple-column UPDATE item must be a sub-SELECT or ROW() expression";
                     let error = SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message);
-                    return Err(self.placed(error, value.leftmost()));
+                    return Err(self.with_position(error, value.leftmost()));
                 }
             };
             if values.len() != columns.len() {
                 let error = SqlError::syntax("number of columns does not match number of values");
-                return Err(self.placed(error, value.at));
+                return Err(self.with_position(error, value.at));
             }
             all.extend(columns.iter().zip(values));
         }
@@ -132,57 +132,63 @@ impl Binder<'_> {
         column: &ColumnTarget,
         value: Value<'_>,
         (n, base): (usize, Expr),
-        target: &Target,
-        sight: &Sight,
+        target: &DmlTarget,
+        sight: &DmlScope,
     ) -> SqlResult<Expr> {
         let table = &target.table;
         let info = &table.columns[n];
-        let placed = |typed: Typed| Typed { expr: sight.place(target, typed.expr.clone()), ..typed };
+        let placed =
+            |typed: TypedExpr| TypedExpr { expr: sight.to_runtime_row(target, typed.expr.clone()), ..typed };
         let typed = match value {
-            Value::Made(typed) => placed(typed),
-            Value::Written(tree) => match self.given(tree, &sight.scope)? {
-                Given::Value(typed) => placed(typed),
-                Given::Default => return self.default_for(column, info, target),
+            Value::Bound(typed) => placed(typed),
+            Value::Written(tree) => match self.value_or_default(tree, &sight.scope)? {
+                ValueOrDefault::Value(typed) => placed(typed),
+                ValueOrDefault::Default => return self.default_for(column, info, target),
             },
         };
-        refuse(info, |name| format!("column \"{name}\" can only be updated to DEFAULT"))?;
+        reject_generated_always(info, |name| format!("column \"{name}\" can only be updated to DEFAULT"))?;
         if column.path.is_empty() {
             return self.set_to(typed, info, table);
         }
-        let base = Typed::new(base, info.ty);
-        let whole = self.with_part(base, &column.path, typed, &column.name, Some((target, sight)))?;
-        Ok(self.value_of_declared(Typed::new(whole, info.ty), info.declared.as_deref())?.expr)
+        let base = TypedExpr::new(base, info.ty);
+        let whole = self.assign_at_path(base, &column.path, typed, &column.name, Some((target, sight)))?;
+        Ok(self.coerce_to_domain(TypedExpr::new(whole, info.ty), info.declared.as_deref())?.expr)
     }
 
-    fn default_for(&mut self, column: &ColumnTarget, info: &ColumnInfo, target: &Target) -> SqlResult<Expr> {
+    fn default_for(
+        &mut self,
+        column: &ColumnTarget,
+        info: &ColumnInfo,
+        target: &DmlTarget,
+    ) -> SqlResult<Expr> {
         match column.path.first() {
             // A view's column has no default of its own.
             None if target.is_view() => Ok(Expr::Const(Datum::Null)),
             None => self.default_of(info),
-            Some(step) => Err(default_of_part(step)),
+            Some(step) => Err(partial_default_error(step)),
         }
     }
 
     /// Coerces a new value to the column's type. Domain constraints are not rechecked for a value that is copied from a column of
     /// the same domain.
-    fn set_to(&mut self, typed: Typed, column: &ColumnInfo, table: &TableInfo) -> SqlResult<Expr> {
+    fn set_to(&mut self, typed: TypedExpr, column: &ColumnInfo, table: &TableInfo) -> SqlResult<Expr> {
         let typed = self.assign_base(typed, column)?;
         let declared = |column: &ColumnInfo| column.declared.as_ref().map(|declared| declared.oid);
         match typed.expr {
             Expr::Column(n) if table.columns.get(n).map(declared) == Some(declared(column)) => Ok(typed.expr),
-            _ => Ok(self.value_of_declared(typed, column.declared.as_deref())?.expr),
+            _ => Ok(self.coerce_to_domain(typed, column.declared.as_deref())?.expr),
         }
     }
 
     /// Builds a copy of the array or row `base` in which the part at `path` is replaced by `value`. `base` is an expression over
     /// the run-time row.
-    pub(super) fn with_part(
+    pub(super) fn assign_at_path(
         &mut self,
-        base: Typed,
+        base: TypedExpr,
         path: &[PathStep],
-        value: Typed,
+        value: TypedExpr,
         name: &str,
-        seen: Seen<'_>,
+        seen: SubscriptScope<'_>,
     ) -> SqlResult<Expr> {
         let subscripts: Vec<&Subscript> = path
             .iter()
@@ -203,11 +209,11 @@ impl Binder<'_> {
 
     fn with_element(
         &mut self,
-        base: Typed,
+        base: TypedExpr,
         (subscripts, rest): (&[&Subscript], &[PathStep]),
-        value: Typed,
+        value: TypedExpr,
         name: &str,
-        seen: Seen<'_>,
+        seen: SubscriptScope<'_>,
     ) -> SqlResult<Expr> {
         let array = base.ty;
         if array.oid == oids::JSONB && rest.is_empty() {
@@ -217,17 +223,17 @@ impl Binder<'_> {
             let key = match seen {
                 Some((target, sight)) => {
                     let key = self.hstore_step(subscripts, &sight.scope)?;
-                    Typed::new(sight.place(target, key.expr), key.ty)
+                    TypedExpr::new(sight.to_runtime_row(target, key.expr), key.ty)
                 }
                 None => self.hstore_step(subscripts, &Scope::default())?,
             };
-            let value = Typed::new(self.part_value(value, SqlType::TEXT, name, seen)?, SqlType::TEXT);
+            let value = TypedExpr::new(self.part_value(value, SqlType::TEXT, name, seen)?, SqlType::TEXT);
             return Ok(self.call("_hstore_assign", vec![base, key, value])?.expr);
         }
         let Some(element) = array.element() else {
             let message = format!(
                 "cannot subscript type {} because it does not support subscripting",
-                self.shown(array)
+                self.type_display_name(array)
             );
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
         };
@@ -242,7 +248,7 @@ impl Binder<'_> {
                     };
                     let index = binder.coerce(typed, SqlType::INT4, Context::Assignment)?.expr;
                     let index = match seen {
-                        Some((target, sight)) => sight.place(target, index),
+                        Some((target, sight)) => sight.to_runtime_row(target, index),
                         None => index,
                     };
                     (index, SqlType::INT4)
@@ -253,7 +259,7 @@ impl Binder<'_> {
             types.push(ty);
             SqlResult::Ok(())
         };
-        let one = ast::Expr { kind: ExprKind::Literal(ast::Literal::Integer(1)), at: ast::At(0) };
+        let one = ast::Expr { kind: ExprKind::Literal(ast::Literal::Integer(1)), at: ast::SourcePosition(0) };
         for subscript in subscripts {
             match subscript {
                 Subscript::Index(index) => {
@@ -275,7 +281,7 @@ impl Binder<'_> {
                 let args = [vec![base.expr.clone()], at.clone()].concat();
                 let of = [vec![array], types.clone()].concat();
                 let inner = call(&functions::SUBSCRIPT, args, of, element);
-                self.with_part(Typed::new(inner, element), rest, value, name, seen)?
+                self.assign_at_path(TypedExpr::new(inner, element), rest, value, name, seen)?
             }
         };
         let function = if is_slice { &functions::ASSIGN_SLICE } else { &functions::ASSIGN_ELEMENT };
@@ -286,11 +292,11 @@ impl Binder<'_> {
     /// Binds the jsonb assignment `j['a'][0] = value`.
     fn with_member(
         &mut self,
-        base: Typed,
+        base: TypedExpr,
         subscripts: &[&Subscript],
-        value: Typed,
+        value: TypedExpr,
         name: &str,
-        seen: Seen<'_>,
+        seen: SubscriptScope<'_>,
     ) -> SqlResult<Expr> {
         let value = self.part_value(value, base.ty, name, seen)?;
         let (mut args, mut types) = (vec![base.expr, value], vec![base.ty, base.ty]);
@@ -303,7 +309,7 @@ impl Binder<'_> {
             let ty = if is_number { SqlType::INT4 } else { SqlType::TEXT };
             let step = self.coerce(step, ty, Context::Assignment)?.expr;
             args.push(match seen {
-                Some((target, sight)) => sight.place(target, step),
+                Some((target, sight)) => sight.to_runtime_row(target, step),
                 None => step,
             });
             types.push(ty);
@@ -313,29 +319,29 @@ impl Binder<'_> {
 
     fn with_field(
         &mut self,
-        base: Typed,
+        base: TypedExpr,
         (field, rest): (&str, &[PathStep]),
-        value: Typed,
+        value: TypedExpr,
         name: &str,
-        seen: Seen<'_>,
+        seen: SubscriptScope<'_>,
     ) -> SqlResult<Expr> {
         let Some(shape) = self.shape_of(&base) else {
             let message = format!(
                 "cannot assign to field \"{field}\" of column \"{name}\" because its type {} is not a composite type",
-                self.shown(base.ty)
+                self.type_display_name(base.ty)
             );
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
         };
         let Some(at) = shape.fields.iter().position(|known| known.name == field) else {
             let message = format!(
                 "cannot assign to field \"{field}\" of column \"{name}\" because there is no such column in data type {}",
-                self.shown(base.ty)
+                self.type_display_name(base.ty)
             );
             return Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message));
         };
         let part = |n: usize| Expr::Field(Box::new(base.expr.clone()), n);
         let ty = shape.fields[at].ty;
-        let new = self.with_part(Typed::new(part(at), ty), rest, value, field, seen)?;
+        let new = self.assign_at_path(TypedExpr::new(part(at), ty), rest, value, field, seen)?;
         let mut fields: Vec<Expr> = (0..shape.fields.len()).map(part).collect();
         fields[at] = new;
         Ok(Expr::Row(shape, fields))
@@ -343,21 +349,27 @@ impl Binder<'_> {
 
     /// Coerces a value that is assigned to an element or a field. If the target is a routine's variable, the coercion rules for
     /// variables apply.
-    fn part_value(&mut self, value: Typed, ty: SqlType, name: &str, seen: Seen<'_>) -> SqlResult<Expr> {
+    fn part_value(
+        &mut self,
+        value: TypedExpr,
+        ty: SqlType,
+        name: &str,
+        seen: SubscriptScope<'_>,
+    ) -> SqlResult<Expr> {
         if seen.is_none() {
-            return self.as_variable(value, ty);
+            return self.coerce_for_variable(value, ty);
         }
         let (given, at) = (value.ty, value.at);
         match self.coerce(value, ty, Context::Assignment) {
             Err(error) if error.sqlstate == sqlstate::CANNOT_COERCE && given.oid != oids::UNKNOWN => {
                 let message = format!(
                     "subscripted assignment to \"{name}\" requires type {} but expression is of type {}",
-                    self.shown(ty),
-                    self.shown(given)
+                    self.type_display_name(ty),
+                    self.type_display_name(given)
                 );
                 let error = SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
                     .hint("You will need to rewrite or cast the expression.");
-                Err(self.placed(error, at))
+                Err(self.with_position(error, at))
             }
             other => other.map(|typed| typed.expr),
         }
@@ -370,11 +382,11 @@ fn call(
     types: Vec<SqlType>,
     result: SqlType,
 ) -> Expr {
-    Expr::Call(Box::new(Call { function, args, types, result, spread: false }))
+    Expr::Call(Box::new(Call { function, args, types, result, expands_variadic: false }))
 }
 
 /// Returns the error (`0A000`) for assigning DEFAULT to an array element or a subfield.
-pub(super) fn default_of_part(step: &PathStep) -> SqlError {
+pub(super) fn partial_default_error(step: &PathStep) -> SqlError {
     let what = if matches!(step, PathStep::Subscript(_)) { "an array element" } else { "a subfield" };
     SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, format!("cannot set {what} to DEFAULT"))
 }

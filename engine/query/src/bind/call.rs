@@ -9,26 +9,26 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeClass, oids, sqlst
 
 use super::coerce::convert;
 use super::operator::is_integer;
-use super::routine::Called;
-use super::rows::{SPREAD, spread};
-use super::{Binder, Scope, Typed};
+use super::routine::RoutineResolution;
+use super::rows::{ARRAY_BACKED_FUNCTIONS, wrap_in_unnest};
+use super::{Binder, Scope, TypedExpr};
 use crate::aggregates::WindowFunction;
 use crate::expr::cast::Context;
 use crate::expr::{Arm, Call, Expr, Switch, cast};
-use crate::functions::Run;
+use crate::functions::FunctionImpl;
 use crate::{aggregates, functions};
 
 impl Binder<'_> {
-    pub(super) fn function(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<Typed> {
-        let routines = self.routines_meant(call)?;
-        if !routines.is_empty() && self.means_made(call, &routines, scope)? {
+    pub(super) fn function(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<TypedExpr> {
+        let routines = self.routine_candidates(call)?;
+        if !routines.is_empty() && self.is_user_aggregate_call(call, &routines, scope)? {
             refuse_names(call)?;
             return match &call.over {
-                Some(over) => self.windowed(call, over, scope),
+                Some(over) => self.call_with_over(call, over, scope),
                 None => self.aggregate(call, scope),
             };
         }
-        if !call.within_group.is_empty() && !self.made_meant(call).is_empty() {
+        if !call.within_group.is_empty() && !self.user_aggregate_candidates(call).is_empty() {
             refuse_names(call)?;
             return self.aggregate(call, scope);
         }
@@ -36,13 +36,13 @@ impl Binder<'_> {
         let args = match routines.is_empty() {
             true => None,
             false => match self.routine_or_args(call, &routines, scope, false)? {
-                Called::Routine(callee, args) => return self.routine_called(callee, args),
-                Called::Other(args) => Some(args),
+                RoutineResolution::Routine(callee, args) => return self.build_routine_call(callee, args),
+                RoutineResolution::Other(args) => Some(args),
             },
         };
         let (schema, name) = (call.name.schema(), call.name.name());
         let is_there = |schema: &&str| match name {
-            _ if functions::is_of_standard(name) => *schema == "information_schema",
+            _ if functions::is_information_schema_function(name) => *schema == "information_schema",
             _ if *schema == "pg_catalog" => true,
             // Extension functions are accepted in any existing schema, because dumps qualify them with the schema in which the
             // extension was created.
@@ -62,9 +62,9 @@ impl Binder<'_> {
         }
         if let Some(over) = &call.over {
             refuse_names(call)?;
-            return self.windowed(call, over, scope);
+            return self.call_with_over(call, over, scope);
         }
-        let is_aggregate = !aggregates::named(name).is_empty();
+        let is_aggregate = !aggregates::overloads(name).is_empty();
         let is_bare = call.args.is_empty() && call.within_group.is_empty();
         if WindowFunction::exists(name) && (is_bare || !is_aggregate) {
             let message = format!("window function {name} requires an OVER clause");
@@ -75,23 +75,23 @@ impl Binder<'_> {
             return self.aggregate(call, scope);
         }
         if let Err(error) = refuse_clauses_of_aggregates(call, name) {
-            let is_known = functions::exists(name) || functions::gives_rows(name) || args.is_some();
+            let is_known = functions::exists(name) || functions::is_set_returning(name) || args.is_some();
             if is_known || SqlType::from_name(name).is_some() {
                 return Err(error);
             }
             let types: Vec<SqlType> = self.given_arguments(call, scope)?.iter().map(|arg| arg.ty).collect();
             return Err(self.undefined_function(name, &types));
         }
-        if SPREAD.contains(&name) && self.sets.is_some() {
+        if ARRAY_BACKED_FUNCTIONS.contains(&name) && self.sets.is_some() {
             let array = self.call(name, Vec::new())?;
-            return self.set_call(&spread(call, call.name.at), vec![array]);
+            return self.set_returning_call(&wrap_in_unnest(call, call.name.at), vec![array]);
         }
         let args = match args {
-            Some(args) => self.whole_arguments(call, args)?,
+            Some(args) => self.complete_arguments(call, args)?,
             None => self.arguments(call, scope)?,
         };
-        if functions::gives_rows(name) {
-            return self.set_call(call, args);
+        if functions::is_set_returning(name) {
+            return self.set_returning_call(call, args);
         }
         match (name, call.spelled) {
             (_, Some(spelling)) if !functions::exists(name) => Err(SqlError::unsupported(words(spelling))),
@@ -99,7 +99,7 @@ impl Binder<'_> {
             ("setval", _) => self.set_value(args),
             ("pg_typeof", _) => self.pg_typeof(args),
             ("pg_collation_for", _) => self.collation_for(args),
-            ("enum_first" | "enum_last", _) => self.enum_end(name, args),
+            ("enum_first" | "enum_last", _) => self.enum_first_or_last(name, args),
             ("enum_range", _) => self.enum_range(args),
             _ if call.variadic => self.call_variadic(name, args),
             _ => self.call(name, args),
@@ -107,25 +107,25 @@ impl Binder<'_> {
     }
 
     /// Resolves and binds a call of an ordinary built-in function.
-    pub(super) fn call(&mut self, name: &str, args: Vec<Typed>) -> SqlResult<Typed> {
+    pub(super) fn call(&mut self, name: &str, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let types: Vec<SqlType> = args.iter().map(|a| a.ty).collect();
         // `typename('literal')` is a cast. Function resolution would first give the literal some other type.
         if types[..] == [SqlType::UNKNOWN]
             && let Some(ty) = SqlType::from_name(name).filter(|ty| ty.class() != TypeClass::Pseudo)
-            && let Ok([arg]) = <[Typed; 1]>::try_from(args.clone())
+            && let Ok([arg]) = <[TypedExpr; 1]>::try_from(args.clone())
         {
             return self.coerce(arg, ty, Context::Explicit);
         }
         match functions::find(name, &types) {
-            Ok(call) => self.called(call, args, false),
+            Ok(call) => self.build_call(call, args, false),
             Err(why) => {
                 if let Some(typed) = self.operator_function(name, &args)? {
                     return Ok(typed);
                 }
-                if let Some(field) = self.field_called(name, &args) {
+                if let Some(field) = self.function_call_as_field(name, &args) {
                     return Ok(field);
                 }
-                match (SqlType::from_name(name), <[Typed; 1]>::try_from(args)) {
+                match (SqlType::from_name(name), <[TypedExpr; 1]>::try_from(args)) {
                     // A type name called as a function is a cast, if such a cast exists.
                     (Some(ty), Ok([arg])) if cast::context(arg.ty, ty).is_some() => {
                         self.coerce(arg, ty, Context::Explicit)
@@ -137,7 +137,7 @@ impl Binder<'_> {
     }
 
     /// Binds a call whose last argument is a VARIADIC array.
-    fn call_variadic(&mut self, name: &str, args: Vec<Typed>) -> SqlResult<Typed> {
+    fn call_variadic(&mut self, name: &str, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let mut types: Vec<SqlType> = args.iter().map(|a| a.ty).collect();
         let Some(last) = types.last_mut() else { return self.call(name, args) };
         let Some(element) = last.element() else {
@@ -152,33 +152,33 @@ impl Binder<'_> {
         let array = call.types.last().and_then(|ty| ty.array());
         call.types.pop();
         call.types.extend(array);
-        self.called(call, args, true)
+        self.build_call(call, args, true)
     }
 
     /// Builds the call of a resolved function, coercing the arguments and applying their collation.
-    pub(super) fn called(
+    pub(super) fn build_call(
         &mut self,
-        call: Resolved<'static, Run>,
-        args: Vec<Typed>,
+        call: Resolved<'static, FunctionImpl>,
+        args: Vec<TypedExpr>,
         spread: bool,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let Resolved { function, mut types, result } = call;
-        let collated = self.together(&args)?;
+        let collated = self.common_collation(&args)?;
         let collation = self.collation_of_call(function.name, collated)?;
         types.iter_mut().for_each(|ty| *ty = ty.with_collation(collation));
         let args = args.into_iter().zip(&types);
         let args = args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr));
         let args = args.collect::<SqlResult<_>>()?;
-        let call = Expr::Call(Box::new(Call { function, args, types, result, spread }));
-        Ok(Typed::new(call, result).collated(collated))
+        let call = Expr::Call(Box::new(Call { function, args, types, result, expands_variadic: spread }));
+        Ok(TypedExpr::new(call, result).collated(collated))
     }
 
     /// Returns the error for a function call that could not be resolved.
     pub(super) fn unresolved(&self, name: &str, given: &[SqlType], why: Unresolved) -> SqlError {
-        let types: Vec<String> = given.iter().map(|ty| self.shown(*ty)).collect();
+        let types: Vec<String> = given.iter().map(|ty| self.type_display_name(*ty)).collect();
         match why {
             Unresolved::None => self.undefined_function(name, given),
-            Unresolved::Undetermined => undetermined(),
+            Unresolved::Undetermined => undetermined_polymorphic_type(),
             Unresolved::Ambiguous => {
                 let message = format!("function {name}({}) is not unique", types.join(", "));
                 SqlError::new(sqlstate::AMBIGUOUS_FUNCTION, message).hint(
@@ -189,54 +189,54 @@ impl Binder<'_> {
     }
 
     pub(super) fn undefined_function(&self, name: &str, given: &[SqlType]) -> SqlError {
-        let types: Vec<String> = given.iter().map(|ty| self.shown(*ty)).collect();
+        let types: Vec<String> = given.iter().map(|ty| self.type_display_name(*ty)).collect();
         functions::undefined(name, &types.join(", "))
     }
 
-    pub(super) fn coalesce(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
-        let collated = self.together(&args)?;
+    pub(super) fn coalesce(&mut self, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
+        let collated = self.common_collation(&args)?;
         let (args, ty) = self.unify(args, "COALESCE")?;
-        Ok(Typed::new(Expr::Coalesce(args), ty).collated(collated))
+        Ok(TypedExpr::new(Expr::Coalesce(args), ty).collated(collated))
     }
 
-    pub(super) fn extreme(&mut self, greatest: bool, args: Vec<Typed>) -> SqlResult<Typed> {
-        let collated = self.together(&args)?;
+    pub(super) fn greatest_or_least(&mut self, greatest: bool, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
+        let collated = self.common_collation(&args)?;
         let (args, ty) = self.unify(args, if greatest { "GREATEST" } else { "LEAST" })?;
-        let compared = self.ordered(ty)?;
-        Ok(Typed::new(Expr::Extreme(greatest, compared, args), ty).collated(collated))
+        let compared = self.comparison_type(ty)?;
+        Ok(TypedExpr::new(Expr::MinMax(greatest, compared, args), ty).collated(collated))
     }
 
-    pub(super) fn nullif(&mut self, a: Typed, b: Typed) -> SqlResult<Typed> {
+    pub(super) fn nullif(&mut self, a: TypedExpr, b: TypedExpr) -> SqlResult<TypedExpr> {
         let is_moment = |ty: SqlType| matches!(ty.oid, oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ);
         // The result has the left operand type of the `=` operator that PostgreSQL would choose. Where a cross-type operator
         // exists, that is the type of the first argument.
         let keeps_type = is_integer(a.ty) && is_integer(b.ty)
             || is_moment(a.ty) && is_moment(b.ty)
             || a.ty.oid == oids::FLOAT4;
-        let collated = self.together([&a, &b])?;
+        let collated = self.common_collation([&a, &b])?;
         let given = a.clone();
-        let (compared, b, ty) = self.comparable("=", a, b)?;
-        let value = if keeps_type { given } else { Typed::new(compared.clone(), ty) };
+        let (compared, b, ty) = self.coerce_for_comparison("=", a, b)?;
+        let value = if keeps_type { given } else { TypedExpr::new(compared.clone(), ty) };
         let null = Expr::Const(Datum::Null);
         let expr = if compared.is_volatile() {
-            let converted = convert(Typed::new(Expr::Column(0), value.ty), ty, false).expr;
+            let converted = convert(TypedExpr::new(Expr::Column(0), value.ty), ty, false).expr;
             let arms = vec![Arm { converted, ty, when: b, then: null }];
             Expr::Switch(Box::new(Switch { operand: value.expr, arms, otherwise: None }))
         } else {
             let equal = Expr::Compare(crate::expr::Comparison::Eq, ty, Box::new((compared, b)));
             Expr::Case(vec![(equal, null)], Box::new(value.expr))
         };
-        Ok(Typed::new(expr, value.ty).collated(collated))
+        Ok(TypedExpr::new(expr, value.ty).collated(collated))
     }
 
-    fn pg_typeof(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
+    fn pg_typeof(&mut self, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let Some(arg) = args.first() else { return Err(self.undefined_function("pg_typeof", &[])) };
-        Ok(Typed::new(Expr::Const(Datum::Oid(arg.ty.oid)), SqlType::REGTYPE))
+        Ok(TypedExpr::new(Expr::Const(Datum::Oid(arg.ty.oid)), SqlType::REGTYPE))
     }
 
     /// Binds setval(). A sequence named by a literal is locked, so that the call waits for a concurrent ALTER SEQUENCE, which
     /// would otherwise undo it.
-    fn set_value(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
+    fn set_value(&mut self, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let typed = self.call("setval", args)?;
         if let Expr::Call(call) = &typed.expr
             && let Some(Expr::Const(Datum::Oid(oid))) = call.args.first()
@@ -248,8 +248,8 @@ impl Binder<'_> {
     }
 
     /// Binds nextval(). A sequence named by a literal is resolved now; any other argument makes this an ordinary function call.
-    fn next_value(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
-        let Ok([arg]) = <[Typed; 1]>::try_from(args) else {
+    fn next_value(&mut self, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
+        let Ok([arg]) = <[TypedExpr; 1]>::try_from(args) else {
             return Err(self.undefined_function("nextval", &[]));
         };
         let typed = self.coerce(arg, SqlType::REGCLASS, Context::Explicit)?;
@@ -260,7 +260,7 @@ impl Binder<'_> {
                 // ALTER SEQUENCE copies the sequence's position, so without this lock a value allocated before it commits would be
                 // allocated again.
                 self.tables.push((oid, TableLock::AccessShare));
-                Ok(Typed::new(Expr::NextVal(sequence.clone()), SqlType::INT8))
+                Ok(TypedExpr::new(Expr::NextVal(sequence.clone()), SqlType::INT8))
             }
             other => {
                 let name = other.map_or_else(|| oid.to_string(), |r| r.name().1.to_owned());
@@ -296,7 +296,7 @@ pub(super) fn refuse_clauses_of_aggregates(call: &FunctionCall, name: &str) -> S
 }
 
 /// Returns the error for a polymorphic type, such as `anyelement`, that the arguments do not determine.
-pub(super) fn undetermined() -> SqlError {
+pub(super) fn undetermined_polymorphic_type() -> SqlError {
     let message = "could not determine polymorphic type because input has type unknown";
     SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
 }

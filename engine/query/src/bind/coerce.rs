@@ -1,49 +1,55 @@
 //! Type coercion: assigns types to untyped literals and parameters, and casts values to the type that their context requires.
 
-use sextant_catalog::{Names, identifiers, row_shape};
+use sextant_catalog::{NameResolver, identifiers, row_shape};
 use sextant_values::types::ROW_OF;
 use sextant_values::{
     Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, decode_text, oids,
     sqlstate,
 };
 
-use super::{Binder, Typed};
+use super::{Binder, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Cast, Expr, cast};
 use crate::functions::common_type;
 
 impl Binder<'_> {
     /// Coerces a value to type `to`, if the cast is allowed in `context`.
-    pub(super) fn coerce(&mut self, typed: Typed, to: SqlType, context: Context) -> SqlResult<Typed> {
+    pub(super) fn coerce(&mut self, typed: TypedExpr, to: SqlType, context: Context) -> SqlResult<TypedExpr> {
         if typed.ty.oid == oids::UNKNOWN {
             let at = typed.at;
-            let settled = self.settle(typed, to, context == Context::Explicit);
-            let settled = settled.map_err(|error| self.placed(error, at))?;
+            let settled = self.resolve_unknown(typed, to, context == Context::Explicit);
+            let settled = settled.map_err(|error| self.with_position(error, at))?;
             self.note_literal(at, &settled);
             return Ok(settled);
         }
-        if let Some(row) = self.as_ancestor(&typed, to) {
+        if let Some(row) = self.to_ancestor_row(&typed, to) {
             return Ok(row);
         }
         if let (Expr::Row(shape, fields), true) = (&typed.expr, to.is_composite() && typed.ty != to) {
             return self.row_as(&shape.clone(), fields.clone(), to, context);
         }
         if typed.ty.oid != to.oid
-            && let Some(made) = self.made_cast(&typed, to, context)?
+            && let Some(made) = self.apply_user_cast(&typed, to, context)?
         {
             return Ok(made);
         }
         match cast::context(typed.ty, to) {
-            Some(needed) if needed <= context => self.converted(typed, to, context == Context::Explicit),
+            Some(needed) if needed <= context => {
+                self.convert_with_enum(typed, to, context == Context::Explicit)
+            }
             _ => Err(SqlError::new(
                 sqlstate::CANNOT_COERCE,
-                format!("cannot cast type {} to {}", self.shown(typed.ty), self.shown(to)),
+                format!(
+                    "cannot cast type {} to {}",
+                    self.type_display_name(typed.ty),
+                    self.type_display_name(to)
+                ),
             )),
         }
     }
 
     /// Converts a table's row to the row type of one of its inheritance or partition ancestors.
-    fn as_ancestor(&self, row: &Typed, to: SqlType) -> Option<Typed> {
+    fn to_ancestor_row(&self, row: &TypedExpr, to: SqlType) -> Option<TypedExpr> {
         let table = |ty: SqlType| self.view.table(ty.oid.checked_sub(ROW_OF).filter(|_| ty.is_composite())?);
         let (own, wanted) = (table(row.ty)?, table(to)?);
         let mut above = self.view.parents_of(own);
@@ -61,7 +67,10 @@ impl Binder<'_> {
         let fields = shape.fields.iter().map(field).collect::<Option<_>>()?;
         let null = || Expr::Const(Datum::Null);
         let is_there = Expr::Distinct(false, row.ty, Box::new((row.expr.clone(), null())));
-        Some(Typed::new(Expr::Case(vec![(is_there, Expr::Row(shape.into(), fields))], Box::new(null())), to))
+        Some(TypedExpr::new(
+            Expr::Case(vec![(is_there, Expr::Row(shape.into(), fields))], Box::new(null())),
+            to,
+        ))
     }
 
     /// Coerces `ROW(a, b)` to a named composite type.
@@ -71,12 +80,13 @@ impl Binder<'_> {
         values: Vec<Expr>,
         to: SqlType,
         context: Context,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let refused = |binder: &Self| {
-            let message = format!("cannot cast type record to {}", binder.shown(to));
+            let message = format!("cannot cast type record to {}", binder.type_display_name(to));
             SqlError::new(sqlstate::CANNOT_COERCE, message)
         };
-        let shape = Names::new(Some(&self.view), &[]).row_shape(to.oid).ok_or_else(|| refused(self))?;
+        let shape =
+            NameResolver::new(Some(&self.view), &[]).row_shape(to.oid).ok_or_else(|| refused(self))?;
         if shape.fields.len() != values.len() {
             let which = if values.len() < shape.fields.len() { "few" } else { "many" };
             return Err(refused(self).detail(format!("Input has too {which} columns.")));
@@ -86,14 +96,14 @@ impl Binder<'_> {
             // A literal is parsed as the field's type.
             let is_literal = matches!(value, Expr::Const(Datum::Text(_) | Datum::Null));
             let from = if is_literal { SqlType::UNKNOWN } else { from.ty };
-            fields.push(self.coerce(Typed::new(value, from), wanted.ty, context)?.expr);
+            fields.push(self.coerce(TypedExpr::new(value, from), wanted.ty, context)?.expr);
         }
-        Ok(Typed::new(Expr::Row(shape, fields), to))
+        Ok(TypedExpr::new(Expr::Row(shape, fields), to))
     }
 
     /// Assigns a type to a literal or parameter of type unknown. A literal is parsed now, so invalid input is reported at bind
     /// time.
-    fn settle(&mut self, typed: Typed, to: SqlType, explicit: bool) -> SqlResult<Typed> {
+    fn resolve_unknown(&mut self, typed: TypedExpr, to: SqlType, explicit: bool) -> SqlResult<TypedExpr> {
         let to_kind = SqlType { typmod: -1, ..to };
         let settled = match typed.expr {
             Expr::Param(n) => {
@@ -102,8 +112,8 @@ impl Binder<'_> {
                 }
                 // An earlier use may have given the parameter another type. In that case, cast from that type.
                 let known = self.params[n].unwrap_or(to_kind);
-                let param = Typed::new(Expr::Param(n), known);
-                return self.converted(param, to, explicit);
+                let param = TypedExpr::new(Expr::Param(n), known);
+                return self.convert_with_enum(param, to, explicit);
             }
             Expr::Const(Datum::Null) => Expr::Const(Datum::Null),
             Expr::Const(Datum::Text(text)) => {
@@ -117,26 +127,31 @@ impl Binder<'_> {
                 let read_as = if to.oid == oids::INTERVAL { to } else { to_kind };
                 let value = self.literal(&text, read_as)?;
                 if let (Some(spellings), Some(at), Some(_)) = (&self.spellings, typed.at, self.source) {
-                    spellings.note(at, &text, &value, read_as);
+                    spellings.note_literal(at, &text, &value, read_as);
                 }
                 Expr::Const(value)
             }
             other => other,
         };
-        let typed = Typed::new(settled, to_kind);
+        let typed = TypedExpr::new(settled, to_kind);
         let typed = if to.typmod >= 0 { convert(typed, to, explicit) } else { typed };
         Ok(self.fold(typed))
     }
 
     /// Like `convert`, but also attaches the enum definition that a cast to an enum type needs.
-    pub(super) fn converted(&self, typed: Typed, to: SqlType, explicit: bool) -> SqlResult<Typed> {
+    pub(super) fn convert_with_enum(
+        &self,
+        typed: TypedExpr,
+        to: SqlType,
+        explicit: bool,
+    ) -> SqlResult<TypedExpr> {
         let ty = typed.ty.with_collation(self.implicit_collation(typed.ty));
-        let mut typed = convert(Typed { ty, ..typed }, to, explicit);
+        let mut typed = convert(TypedExpr { ty, ..typed }, to, explicit);
         if let Expr::Cast(cast) = &mut typed.expr
             && cast.to.is_enum()
-            && cast.of.is_none()
+            && cast.enum_type.is_none()
         {
-            cast.of = Some(self.enum_type(cast.to)?);
+            cast.enum_type = Some(self.enum_type(cast.to)?);
         }
         Ok(typed)
     }
@@ -150,7 +165,7 @@ impl Binder<'_> {
     }
 
     /// Resolves a literal such as `'mood'::regtype` to the type's OID.
-    fn regtype(&self, text: &str) -> SqlResult<Typed> {
+    fn regtype(&self, text: &str) -> SqlResult<TypedExpr> {
         let oid = match text.parse::<u32>() {
             Ok(oid) => oid,
             Err(_) => {
@@ -164,11 +179,11 @@ impl Binder<'_> {
                 }
             }
         };
-        Ok(Typed::new(Expr::Const(Datum::Oid(oid)), SqlType::REGTYPE))
+        Ok(TypedExpr::new(Expr::Const(Datum::Oid(oid)), SqlType::REGTYPE))
     }
 
     /// Resolves a literal such as `'t'::regclass` to the relation's OID.
-    fn regclass(&self, text: &str) -> SqlResult<Typed> {
+    fn regclass(&self, text: &str) -> SqlResult<TypedExpr> {
         let oid = match text.parse::<u32>() {
             Ok(oid) => oid,
             Err(_) => {
@@ -183,16 +198,18 @@ impl Binder<'_> {
                 let path = &self.ctx.session().search_path;
                 match found {
                     Some(found) => found.oid(),
-                    None => Names::new(Some(&self.view), path).object_named(SqlType::REGCLASS, text)?,
+                    None => {
+                        NameResolver::new(Some(&self.view), path).object_named(SqlType::REGCLASS, text)?
+                    }
                 }
             }
         };
-        Ok(Typed::new(Expr::Const(Datum::Oid(oid)), SqlType::REGCLASS))
+        Ok(TypedExpr::new(Expr::Const(Datum::Oid(oid)), SqlType::REGCLASS))
     }
 
     /// Folds a cast or unary operator that is applied to a constant. If evaluation fails, the expression is left to fail at run
     /// time.
-    pub(super) fn fold(&self, typed: Typed) -> Typed {
+    pub(super) fn fold(&self, typed: TypedExpr) -> TypedExpr {
         let constant = matches!(&typed.expr, Expr::Cast(c) if matches!(c.expr, Expr::Const(_)))
             || matches!(&typed.expr, Expr::Unary(_, a) if matches!(**a, Expr::Const(_)));
         if !constant {
@@ -201,29 +218,29 @@ impl Binder<'_> {
         let cx = self.eval_cx();
         let value = typed.expr.eval(&[], &cx).map(std::borrow::Cow::into_owned);
         match value {
-            Ok(value) => Typed { expr: Expr::Const(value), ..typed },
+            Ok(value) => TypedExpr { expr: Expr::Const(value), ..typed },
             Err(_) => typed,
         }
     }
 
     /// Checks that an expression is boolean, coercing type unknown to boolean. `clause` names the construct in the error message.
-    pub(super) fn condition(&mut self, typed: Typed, clause: &str) -> SqlResult<Expr> {
+    pub(super) fn condition(&mut self, typed: TypedExpr, clause: &str) -> SqlResult<Expr> {
         match typed.ty.oid {
             oids::BOOL => Ok(typed.expr),
             oids::UNKNOWN => Ok(self.coerce(typed, SqlType::BOOL, Context::Implicit)?.expr),
             _ => {
-                let ty = self.shown(typed.ty);
+                let ty = self.type_display_name(typed.ty);
                 let message = format!("argument of {clause} must be type boolean, not type {ty}");
-                Err(self.placed(SqlError::new(sqlstate::DATATYPE_MISMATCH, message), typed.at))
+                Err(self.with_position(SqlError::new(sqlstate::DATATYPE_MISMATCH, message), typed.at))
             }
         }
     }
 
     /// Coerces the branches of CASE, VALUES, UNION and similar constructs to a common type.
-    pub(super) fn unify(&mut self, all: Vec<Typed>, what: &str) -> SqlResult<(Vec<Expr>, SqlType)> {
+    pub(super) fn unify(&mut self, all: Vec<TypedExpr>, what: &str) -> SqlResult<(Vec<Expr>, SqlType)> {
         let types: Vec<SqlType> = all.iter().map(|t| t.ty).collect();
         let Some(ty) = common_type(&types) else { return Err(self.unmatched(&all, &types, what)) };
-        let ty = ty.with_collation(self.together(&all)?.collation);
+        let ty = ty.with_collation(self.common_collation(&all)?.collation);
         let exprs = all
             .into_iter()
             .map(|t| self.coerce(t, ty, Context::Implicit).map(|t| t.expr))
@@ -232,18 +249,18 @@ impl Binder<'_> {
     }
 
     /// Returns the error for the first branch that has no common type with the preceding ones.
-    fn unmatched(&self, all: &[Typed], types: &[SqlType], what: &str) -> SqlError {
+    fn unmatched(&self, all: &[TypedExpr], types: &[SqlType], what: &str) -> SqlError {
         let places: Vec<usize> = (1..types.len()).collect();
         let n = 1 + places.partition_point(|n| common_type(&types[..=*n]).is_some());
-        let shown = |ty: Option<SqlType>| self.shown(ty.unwrap_or(SqlType::UNKNOWN));
+        let shown = |ty: Option<SqlType>| self.type_display_name(ty.unwrap_or(SqlType::UNKNOWN));
         let (before, other) = (common_type(&types[..n]), types.get(n).copied());
         let message = format!("{what} types {} and {} cannot be matched", shown(before), shown(other));
         let error = SqlError::new(sqlstate::DATATYPE_MISMATCH, message);
-        self.placed(error, all.get(n).and_then(|typed| typed.at))
+        self.with_position(error, all.get(n).and_then(|typed| typed.at))
     }
 
     /// Coerces a value whose type is still unknown to text.
-    pub(super) fn known(&mut self, typed: Typed) -> SqlResult<Typed> {
+    pub(super) fn unknown_to_text(&mut self, typed: TypedExpr) -> SqlResult<TypedExpr> {
         if typed.ty.oid == oids::UNKNOWN {
             self.coerce(typed, SqlType::TEXT, Context::Implicit)
         } else {
@@ -252,30 +269,34 @@ impl Binder<'_> {
     }
 
     /// Coerces a value for assignment to a column, including domain checks. Fails with 42804 if there is no assignment cast.
-    pub(super) fn assign(&mut self, typed: Typed, column: &sextant_catalog::ColumnInfo) -> SqlResult<Expr> {
+    pub(super) fn assign(
+        &mut self,
+        typed: TypedExpr,
+        column: &sextant_catalog::ColumnInfo,
+    ) -> SqlResult<Expr> {
         let typed = self.assign_base(typed, column)?;
-        Ok(self.value_of_declared(typed, column.declared.as_deref())?.expr)
+        Ok(self.coerce_to_domain(typed, column.declared.as_deref())?.expr)
     }
 
     /// Like `assign`, but without the domain checks.
     pub(super) fn assign_base(
         &mut self,
-        typed: Typed,
+        typed: TypedExpr,
         column: &sextant_catalog::ColumnInfo,
-    ) -> SqlResult<Typed> {
-        let Typed { ty, at, .. } = typed;
+    ) -> SqlResult<TypedExpr> {
+        let TypedExpr { ty, at, .. } = typed;
         match self.coerce(typed, column.ty, Context::Assignment) {
             Ok(typed) => Ok(typed),
             Err(e) if e.sqlstate == sqlstate::CANNOT_COERCE => {
                 let message = format!(
                     "column \"{}\" is of type {} but expression is of type {}",
                     column.name,
-                    self.column_shown(column),
-                    self.shown(ty)
+                    self.column_type_display_name(column),
+                    self.type_display_name(ty)
                 );
                 let error = SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
                     .hint("You will need to rewrite or cast the expression.");
-                Err(self.placed(error, at))
+                Err(self.with_position(error, at))
             }
             Err(e) => Err(e),
         }
@@ -283,7 +304,7 @@ impl Binder<'_> {
 }
 
 /// Wraps an expression in a cast, if one is needed.
-pub(super) fn convert(typed: Typed, to: SqlType, explicit: bool) -> Typed {
+pub(super) fn convert(typed: TypedExpr, to: SqlType, explicit: bool) -> TypedExpr {
     let from = typed.ty;
     // A collatable value keeps its collation through the cast.
     let to = if from.is_collatable() { to.with_collation(from.collation) } else { to };
@@ -292,11 +313,11 @@ pub(super) fn convert(typed: Typed, to: SqlType, explicit: bool) -> Typed {
     let needs_modifier = to.typmod >= 0 && from.typmod != to.typmod;
     if same_kind && !needs_modifier {
         let ty = if from.oid == to.oid && to.typmod < 0 { from } else { to };
-        return Typed { ty, ..typed };
+        return TypedExpr { ty, ..typed };
     }
     let (plain_from, plain_to) = (from.with_collation(Collation::NONE), to.with_collation(Collation::NONE));
-    let cast = Cast { expr: typed.expr, from: plain_from, to: plain_to, explicit, of: None };
-    Typed { expr: Expr::Cast(Box::new(cast)), ty: to, ..typed }
+    let cast = Cast { expr: typed.expr, from: plain_from, to: plain_to, explicit, enum_type: None };
+    TypedExpr { expr: Expr::Cast(Box::new(cast)), ty: to, ..typed }
 }
 
 /// Whether the cast is between string types with the same representation (text, varchar, name).

@@ -4,15 +4,17 @@
 //! otherwise a non-default implicit one. If implicit collations conflict, the result is indeterminate, which is an error only when
 //! text is compared with it.
 
-use sextant_catalog::stored_expr::collation_of_name;
-use sextant_catalog::{CatalogView, FIRST_USER_OID, Names, PG_CATALOG, is_name, undefined_collation};
+use sextant_catalog::stored_expr::collation_oid_in_name;
+use sextant_catalog::{
+    CatalogSnapshot, FIRST_USER_OID, NameResolver, PG_CATALOG, is_name_type, undefined_collation,
+};
 use sextant_parser::ast;
-use sextant_parser::ast::At;
+use sextant_parser::ast::SourcePosition;
 use sextant_values::collation::{DEFAULT_COLLATION, known};
 use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, TextOrder, oids, sqlstate};
 
 use super::expr::constant;
-use super::{Binder, Scope, Typed};
+use super::{Binder, Scope, TypedExpr};
 use crate::SessionContext;
 
 /// `42P21`: conflicting collations.
@@ -22,23 +24,23 @@ const INDETERMINATE: &str = "42P22";
 
 /// The collation derived from several input values.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Collated {
+pub(super) struct DerivedCollation {
     pub(super) collation: Collation,
     /// The position of the COLLATE clause, if the collation is explicit.
-    explicit: Option<At>,
+    explicit: Option<SourcePosition>,
 }
 
 /// Looks up a collation in the named schema, or else along the search path.
 pub fn find_collation(
-    view: &CatalogView,
+    view: &CatalogSnapshot,
     ctx: &SessionContext,
     name: &ast::ObjectName,
 ) -> SqlResult<Collation> {
-    if let Some(oid) = collation_of_name(name) {
+    if let Some(oid) = collation_oid_in_name(name) {
         return view.collation(oid);
     }
     let (schema, bare) = (name.schema(), name.name());
-    let undefined = || undefined_collation(&sextant_catalog::identifiers::shown(name));
+    let undefined = || undefined_collation(&sextant_catalog::identifiers::display_name(name));
     let known = |oid: u32| match oid {
         DEFAULT_COLLATION => Ok(Collation { oid: DEFAULT_COLLATION, order: view.default_collation().order }),
         oid => view.collation(oid),
@@ -71,29 +73,29 @@ fn indeterminate(what: &str) -> SqlError {
 }
 
 /// Substring search functions, which do not support nondeterministic collations.
-const SEARCHING: [&str; 6] =
+const SUBSTRING_SEARCH_FUNCTIONS: [&str; 6] =
     ["strpos", "position", "replace", "split_part", "string_to_array", "starts_with"];
 
 impl Binder<'_> {
     /// Binds `arg COLLATE name`. `at` is the position of the COLLATE keyword.
     pub(super) fn collate(
         &mut self,
-        (arg, at): (&ast::Expr, At),
+        (arg, at): (&ast::Expr, SourcePosition),
         name: &ast::ObjectName,
         scope: &Scope,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let typed = self.expr(arg, scope)?;
-        let typed = self.known(typed)?;
+        let typed = self.unknown_to_text(typed)?;
         if !typed.ty.is_collatable() {
-            return Err(self.placed(self.not_collatable(typed.ty), at));
+            return Err(self.with_position(self.not_collatable(typed.ty), at));
         }
-        let collation = self.collation_named(name).map_err(|error| self.placed(error, at))?;
-        Ok(Typed { ty: typed.ty.with_collation(collation), explicit: Some(at), ..typed })
+        let collation = self.collation_named(name).map_err(|error| self.with_position(error, at))?;
+        Ok(TypedExpr { ty: typed.ty.with_collation(collation), explicit: Some(at), ..typed })
     }
 
     /// Resolves a collation name. Inside a view, the name resolves as it did when the view was created.
     fn collation_named(&self, name: &ast::ObjectName) -> SqlResult<Collation> {
-        if let Some(meant) = self.meant_collation(name) {
+        if let Some(meant) = self.recorded_collation(name) {
             return self.view.collation(meant);
         }
         let found = find_collation(&self.view, self.ctx, name)?;
@@ -104,13 +106,13 @@ impl Binder<'_> {
     }
 
     pub fn not_collatable(&self, ty: SqlType) -> SqlError {
-        let message = format!("collations are not supported by type {}", self.shown(ty));
+        let message = format!("collations are not supported by type {}", self.type_display_name(ty));
         SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
     }
 
     /// Binds `COLLATION FOR (arg)`, which returns the collation's name, quoted if necessary.
-    pub(super) fn collation_for(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
-        let Ok([arg]) = <[Typed; 1]>::try_from(args) else {
+    pub(super) fn collation_for(&mut self, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
+        let Ok([arg]) = <[TypedExpr; 1]>::try_from(args) else {
             return Err(self.undefined_function("pg_collation_for", &[]));
         };
         let ty = arg.ty;
@@ -122,19 +124,22 @@ impl Binder<'_> {
         }
         let name = match ty.collation {
             Collation::INDETERMINATE => Datum::Null,
-            Collation { oid: 0, .. } if is_name(ty) => Datum::text("\"C\""),
+            Collation { oid: 0, .. } if is_name_type(ty) => Datum::text("\"C\""),
             Collation { oid: 0, .. } => Datum::text("\"default\""),
             Collation { oid, .. } => {
-                let names = Names::new(Some(&self.view), &self.ctx.session().search_path);
-                names.collation_shown(oid).map_or(Datum::Null, Datum::text)
+                let names = NameResolver::new(Some(&self.view), &self.ctx.session().search_path);
+                names.collation_display_name(oid).map_or(Datum::Null, Datum::text)
             }
         };
         Ok(constant(name, SqlType::TEXT))
     }
 
     /// Derives the common collation of several values. Fails with 42P21 if explicit collations conflict.
-    pub(super) fn together<'t>(&self, all: impl IntoIterator<Item = &'t Typed>) -> SqlResult<Collated> {
-        let mut found = Collated::default();
+    pub(super) fn common_collation<'t>(
+        &self,
+        all: impl IntoIterator<Item = &'t TypedExpr>,
+    ) -> SqlResult<DerivedCollation> {
+        let mut found = DerivedCollation::default();
         for typed in all {
             let (own, collation) = (self.implicit_collation(typed.ty), found.collation);
             match (found.explicit, typed.explicit) {
@@ -145,10 +150,10 @@ impl Binder<'_> {
                         name(collation.oid),
                         name(own.oid)
                     );
-                    return Err(self.placed(SqlError::new(MISMATCH, message), at));
+                    return Err(self.with_position(SqlError::new(MISMATCH, message), at));
                 }
                 (Some(_), _) => {}
-                (None, Some(_)) => found = Collated { collation: own, explicit: typed.explicit },
+                (None, Some(_)) => found = DerivedCollation { collation: own, explicit: typed.explicit },
                 (None, None) if own.oid == 0 || own.oid == collation.oid => {}
                 (None, None) if collation == Collation::INDETERMINATE => {}
                 (None, None) if collation.is_default() || own == Collation::INDETERMINATE => {
@@ -157,7 +162,7 @@ impl Binder<'_> {
                 (None, None) if own.is_default() => {}
                 (None, None) => {
                     let error = self.implicit_mismatch(collation, own);
-                    *self.disagreement.borrow_mut() = Some(self.placed(error, typed.at));
+                    *self.disagreement.borrow_mut() = Some(self.with_position(error, typed.at));
                     found.collation = Collation::INDETERMINATE;
                 }
             }
@@ -170,7 +175,7 @@ impl Binder<'_> {
     /// Index expressions and partition keys, which are bound without a database, keep the order in which their keys were written.
     pub(super) fn implicit_collation(&self, ty: SqlType) -> Collation {
         let is_linguistic = || self.db.is_some() && !self.view.default_collation().order.is_bytes();
-        if ty.collation.oid == 0 && is_name(ty) && is_linguistic() { Collation::C } else { ty.collation }
+        if ty.collation.oid == 0 && is_name_type(ty) && is_linguistic() { Collation::C } else { ty.collation }
     }
 
     /// Returns the type, with its collation resolved, in which values are compared and sorted. Fails with 42P22 if the collation
@@ -178,7 +183,7 @@ impl Binder<'_> {
     ///
     /// Strings in `jsonb` follow the database's collation, and `"char"` is ordered by its byte. Index keys of both types are
     /// ordered by their text's bytes, so the planner uses such an index for equality only.
-    pub(crate) fn ordered(&self, ty: SqlType) -> SqlResult<SqlType> {
+    pub(crate) fn comparison_type(&self, ty: SqlType) -> SqlResult<SqlType> {
         let order = match ty.element().unwrap_or(ty).oid {
             oids::JSONB => self.view.default_collation().order,
             oids::CHAR => TextOrder::SINGLE_BYTE,
@@ -192,7 +197,7 @@ impl Binder<'_> {
     pub(crate) fn with_default_collation(&self, ty: SqlType) -> SqlResult<SqlType> {
         if ty.collation.oid == 0 {
             let default = self.view.default_collation();
-            let is_its = !default.order.is_bytes() && ty.is_collatable() && !is_name(ty);
+            let is_its = !default.order.is_bytes() && ty.is_collatable() && !is_name_type(ty);
             return Ok(if is_its { ty.with_collation(default) } else { ty });
         }
         if ty.collation == Collation::INDETERMINATE {
@@ -202,11 +207,11 @@ impl Binder<'_> {
     }
 
     /// Like `ordered`, for sort and grouping keys. If implicit collations conflict, fails with 42P21 and names them.
-    pub(super) fn arranged(&self, ty: SqlType) -> SqlResult<SqlType> {
+    pub(super) fn sort_key_type(&self, ty: SqlType) -> SqlResult<SqlType> {
         let disagreement = self.disagreement.borrow();
         match &*disagreement {
             Some(error) if ty.collation == Collation::INDETERMINATE => Err(error.clone()),
-            _ => self.ordered(ty),
+            _ => self.comparison_type(ty),
         }
     }
 
@@ -220,32 +225,36 @@ impl Binder<'_> {
     }
 
     /// Returns the type in which values are compared for equality.
-    pub(super) fn told_apart(&self, ty: SqlType) -> SqlResult<SqlType> {
-        self.ordered(ty).map(SqlType::told_apart)
+    pub(super) fn equality_type(&self, ty: SqlType) -> SqlResult<SqlType> {
+        self.comparison_type(ty).map(SqlType::told_apart)
     }
 
     /// Returns the types in which grouping or DISTINCT columns are compared for equality.
-    pub(super) fn all_told_apart(&self, types: &[SqlType]) -> SqlResult<Vec<SqlType>> {
-        types.iter().map(|ty| self.arranged(*ty).map(SqlType::told_apart)).collect()
+    pub(super) fn equality_types(&self, types: &[SqlType]) -> SqlResult<Vec<SqlType>> {
+        types.iter().map(|ty| self.sort_key_type(*ty).map(SqlType::told_apart)).collect()
     }
 
     /// Returns the collation that a function is called with, or an error if the function cannot use it.
-    pub(super) fn collation_of_call(&self, function: &str, collated: Collated) -> SqlResult<Collation> {
+    pub(super) fn collation_of_call(
+        &self,
+        function: &str,
+        collated: DerivedCollation,
+    ) -> SqlResult<Collation> {
         if collated.collation == Collation::INDETERMINATE {
             return match function {
                 "upper" | "lower" | "initcap" => Err(indeterminate(&format!("{function}() function"))),
                 _ => Ok(Collation::NONE),
             };
         }
-        if SEARCHING.contains(&function) {
-            refuse_loose(collated.collation, "substring searches")?;
+        if SUBSTRING_SEARCH_FUNCTIONS.contains(&function) {
+            reject_nondeterministic(collated.collation, "substring searches")?;
         }
         Ok(collated.collation)
     }
 
     /// Rejects pattern matching with a nondeterministic collation and, except for LIKE, with an indeterminate one.
-    pub(super) fn check_pattern(&self, operator: &str, args: &[&Typed]) -> SqlResult<()> {
-        let collation = self.together(args.iter().copied())?.collation;
+    pub(super) fn check_pattern(&self, operator: &str, args: &[&TypedExpr]) -> SqlResult<()> {
+        let collation = self.common_collation(args.iter().copied())?.collation;
         let what = match operator {
             "~~" => "LIKE",
             "~~*" => "ILIKE",
@@ -258,7 +267,7 @@ impl Binder<'_> {
                 _ => Err(indeterminate("regular expression")),
             };
         }
-        refuse_loose(collation, what)
+        reject_nondeterministic(collation, what)
     }
 
     /// Derives the collation of a set operation's column. Fails with 42P21 if the collations conflict and the operation compares
@@ -270,7 +279,7 @@ impl Binder<'_> {
         compares: bool,
     ) -> SqlResult<Collation> {
         let side = |ty| constant(Datum::Null, ty);
-        let collation = self.together(&[side(a), side(b)])?.collation;
+        let collation = self.common_collation(&[side(a), side(b)])?.collation;
         if collation != Collation::INDETERMINATE || !compares {
             return Ok(collation);
         }
@@ -278,7 +287,7 @@ impl Binder<'_> {
     }
 }
 
-fn refuse_loose(collation: Collation, what: &str) -> SqlResult<()> {
+fn reject_nondeterministic(collation: Collation, what: &str) -> SqlResult<()> {
     if collation.order.is_deterministic() {
         return Ok(());
     }
@@ -286,11 +295,11 @@ fn refuse_loose(collation: Collation, what: &str) -> SqlResult<()> {
     Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
 }
 
-impl Typed {
+impl TypedExpr {
     /// Returns this expression with the collation derived from its inputs.
-    pub(super) fn collated(self, with: Collated) -> Typed {
+    pub(super) fn collated(self, with: DerivedCollation) -> TypedExpr {
         let ty = self.ty.with_collation(with.collation);
         let explicit = with.explicit.filter(|_| ty.is_collatable());
-        Typed { ty, explicit, ..self }
+        TypedExpr { ty, explicit, ..self }
     }
 }

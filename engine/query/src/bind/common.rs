@@ -11,12 +11,12 @@ use crate::session::debug_switches::Rewrites;
 /// A bound CTE. A CTE with a single reader is inlined, unless that would change the result or MATERIALIZED forbids it. A CTE that
 /// is not inlined runs once for all its readers.
 #[derive(Debug)]
-pub struct CommonQuery {
+pub struct Cte {
     pub name: String,
     pub width: usize,
     rel: Rel,
     /// The working tables of enclosing recursive CTEs that this CTE reads. It is re-evaluated in each of their iterations.
-    pub working: Vec<Arc<WorkingTable>>,
+    pub outer_working_tables: Vec<Arc<WorkingTable>>,
     /// `Some(true)` for MATERIALIZED, `Some(false)` for NOT MATERIALIZED.
     materialized: Option<bool>,
     /// Whether the CTE must run exactly once, because it modifies or locks rows, is recursive, or is volatile.
@@ -29,19 +29,19 @@ pub struct CommonQuery {
     estimate: OnceLock<Estimate>,
 }
 
-impl CommonQuery {
+impl Cte {
     pub(super) fn new(
         name: &str,
         rel: Rel,
         materialized: Option<bool>,
         runs_once: bool,
         rewrites: Rewrites,
-    ) -> CommonQuery {
+    ) -> Cte {
         let runs_once = runs_once || rel.is_volatile() || rel.locks_rows();
-        CommonQuery {
+        Cte {
             name: name.to_owned(),
             width: rel.width(),
-            working: rel.working_tables(),
+            outer_working_tables: rel.working_tables(),
             rel,
             materialized,
             runs_once,

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{IndexColumn, IndexInfo, KeySource, Rights};
+use sextant_catalog::{IndexColumn, IndexInfo, KeySource, PrivilegeSet};
 use sextant_parser::ast;
 use sextant_parser::ast::ConflictTarget;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Binder;
-use super::assign::{NewValues, Sight};
-use super::view::Target;
+use super::assign::{DmlScope, NewValues};
+use super::view::DmlTarget;
 use crate::expr::Expr;
 use crate::expr::immutable::tree_of;
 use crate::plan::implies;
@@ -43,12 +43,12 @@ impl Binder<'_> {
     pub(super) fn on_conflict(
         &mut self,
         conflict: &ast::OnConflict,
-        target: &Target,
+        target: &DmlTarget,
     ) -> SqlResult<OnConflict> {
         if conflict.update.is_some() && conflict.target.is_none() {
             let message = "ON CONFLICT DO UPDATE requires inference specification or constraint name";
             let error = SqlError::syntax(message).hint("For example, ON CONFLICT (column_name).");
-            return Err(self.placed(error, conflict.at));
+            return Err(self.with_position(error, conflict.at));
         }
         let arbiters = self.arbiters(conflict.target.as_ref(), target)?;
         if arbiters.iter().any(|index| index.timing.is_deferrable()) {
@@ -61,11 +61,11 @@ impl Binder<'_> {
         let update = match &conflict.update {
             None => None,
             Some(update) => {
-                self.use_more(&target.way, Rights::UPDATE);
+                self.require_on_target(&target.write_path, PrivilegeSet::UPDATE);
                 let sight = target.with_excluded();
                 let sets = self.assignments(&update.assignments, target, &sight)?;
                 let filter = self.filter(update.filter.as_ref(), &sight.scope)?;
-                Some((sets, filter.map(|filter| sight.place(target, filter))))
+                Some((sets, filter.map(|filter| sight.to_runtime_row(target, filter))))
             }
         };
         Ok(OnConflict {
@@ -78,7 +78,7 @@ impl Binder<'_> {
     fn arbiters(
         &mut self,
         wanted: Option<&ConflictTarget>,
-        target: &Target,
+        target: &DmlTarget,
     ) -> SqlResult<Vec<Arc<IndexInfo>>> {
         let table = target.table.clone();
         let unique = table.indexes.iter().filter(|index| index.unique && index.valid);
@@ -132,9 +132,9 @@ impl Binder<'_> {
     }
 }
 
-impl Target {
+impl DmlTarget {
     /// Returns the scope of DO UPDATE: the existing row and `excluded`, the row proposed for insertion.
-    fn with_excluded(&self) -> Sight {
+    fn with_excluded(&self) -> DmlScope {
         let mut scope = self.scope.clone();
         let first = self.table.columns.len();
         let mut excluded = self.scope.columns.clone();
@@ -146,6 +146,6 @@ impl Target {
         });
         let behind = behind.collect();
         scope.columns.extend(excluded);
-        Sight { scope, behind }
+        DmlScope { scope, extra_columns: behind }
     }
 }

@@ -8,15 +8,15 @@ use sextant_parser::ast::{ExprKind, FromItem};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::assign::Sight;
-use super::foreign::Referential;
+use super::assign::DmlScope;
+use super::foreign::ForeignKeyGraph;
 use super::from::joined;
 use super::locking::{Locks, id_column, table_column};
-use super::partition::Leaves;
+use super::partition::LeafTables;
 use super::rel::{JoinKind, Rel};
 use super::select::{Output, returning_columns};
-use super::view::{Target, Verb};
-use super::{Binder, Check, Guards, Scope, Typed, undefined_column};
+use super::view::{DmlKind, DmlTarget};
+use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr, undefined_column};
 use crate::Column;
 use crate::expr::Expr;
 
@@ -29,11 +29,11 @@ pub struct Returning {
 
 /// How a data-modifying statement finds its target rows.
 #[derive(Debug)]
-pub enum Found {
+pub enum TargetRowSource {
     /// By scanning only the target table.
-    Alone { alias: String, filter: Option<Expr> },
+    SingleTable { alias: String, filter: Option<Expr> },
     /// WHERE CURRENT OF: the cursor's current row, if it passes `filter`.
-    Current { cursor: String, alias: String, filter: Option<Expr> },
+    CurrentOf { cursor: String, alias: String, filter: Option<Expr> },
     /// By a query that returns the target's columns, the row ID, and then the columns of other relations. `condition` is over all
     /// of these. If `divided` is set, the OID of the partition or child table follows the row ID.
     Joined { rel: Rel, condition: Option<Expr>, divided: bool },
@@ -42,23 +42,23 @@ pub enum Found {
 #[derive(Debug)]
 pub struct BoundUpdate {
     pub table: Arc<TableInfo>,
-    pub leaves: Leaves,
-    pub referential: Referential,
-    pub found: Found,
+    pub leaves: LeafTables,
+    pub referential: ForeignKeyGraph,
+    pub found: TargetRowSource,
     /// Each assigned column and its new value, as an expression over the old row and any joined columns.
     pub sets: Vec<(usize, Expr)>,
     pub returning: Returning,
     /// The WITH CHECK OPTION conditions of the views that the statement writes through.
-    pub view_checks: Vec<Check>,
-    pub guards: Guards,
+    pub view_checks: Vec<BoundCheck>,
+    pub guards: RowSecurityChecks,
 }
 
 #[derive(Debug)]
 pub struct BoundDelete {
     pub table: Arc<TableInfo>,
-    pub leaves: Leaves,
-    pub referential: Referential,
-    pub found: Found,
+    pub leaves: LeafTables,
+    pub referential: ForeignKeyGraph,
+    pub found: TargetRowSource,
     pub returning: Returning,
 }
 
@@ -71,27 +71,27 @@ enum Wanted {
 }
 
 /// A column value in VALUES or SET: an expression or DEFAULT.
-pub(super) enum Given {
+pub(super) enum ValueOrDefault {
     Default,
-    Value(Typed),
+    Value(TypedExpr),
 }
 
 impl Binder<'_> {
     pub fn update(&mut self, update: &ast::Update) -> SqlResult<BoundUpdate> {
         self.with(update.with.as_ref(), |binder| {
             let alias = update.alias.as_ref().map(|alias| alias.name.as_str());
-            let mut target = binder.target(&update.table.name, alias, Verb::Update)?;
-            target.alone(update.table.only);
+            let mut target = binder.target(&update.table.name, alias, DmlKind::Update)?;
+            target.apply_only(update.table.only);
             let view_checks = target.view_checks();
-            binder.names_places |= target.names_places();
-            let (sight, others) = binder.beside(&target, &update.from)?;
+            binder.uses_system_columns |= target.uses_system_columns();
+            let (sight, others) = binder.bind_extra_relations(&target, &update.from)?;
             let sets = binder.assignments(&update.assignments, &target, &sight)?;
             let wanted = binder.wanted(update.filter.as_ref(), &target, &sight, &others)?;
             let returning = binder.returning(&update.returning, &target, &sight)?;
-            let guards = binder.guard_target(&mut target, Command::Update)?;
+            let guards = binder.apply_target_policies(&mut target, Command::Update)?;
             let found = binder.found(wanted, &target, others);
             let leaves = binder.leaves(&target.table, target.parts.clone())?;
-            let referential = binder.referential(&target.table, target.parts.as_deref())?;
+            let referential = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
             let table = target.table;
             Ok(BoundUpdate { table, leaves, referential, found, sets, returning, view_checks, guards })
         })
@@ -100,37 +100,42 @@ impl Binder<'_> {
     pub fn delete(&mut self, delete: &ast::Delete) -> SqlResult<BoundDelete> {
         self.with(delete.with.as_ref(), |binder| {
             let alias = delete.alias.as_ref().map(|alias| alias.name.as_str());
-            let mut target = binder.target(&delete.table.name, alias, Verb::Delete)?;
-            target.alone(delete.table.only);
-            binder.names_places |= target.names_places();
-            let (sight, others) = binder.beside(&target, &delete.using)?;
+            let mut target = binder.target(&delete.table.name, alias, DmlKind::Delete)?;
+            target.apply_only(delete.table.only);
+            binder.uses_system_columns |= target.uses_system_columns();
+            let (sight, others) = binder.bind_extra_relations(&target, &delete.using)?;
             let wanted = binder.wanted(delete.filter.as_ref(), &target, &sight, &others)?;
             let returning = binder.returning(&delete.returning, &target, &sight)?;
-            binder.guard_target(&mut target, Command::Delete)?;
+            binder.apply_target_policies(&mut target, Command::Delete)?;
             let found = binder.found(wanted, &target, others);
             let leaves = binder.leaves(&target.table, target.parts.clone())?;
-            let referential = binder.referential(&target.table, target.parts.as_deref())?;
+            let referential = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
             Ok(BoundDelete { table: target.table, leaves, referential, found, returning })
         })
     }
 
     /// Binds the additional relations of UPDATE ... FROM or DELETE ... USING.
-    fn beside(&mut self, target: &Target, from: &[FromItem]) -> SqlResult<(Sight, Option<Rel>)> {
+    fn bind_extra_relations(
+        &mut self,
+        target: &DmlTarget,
+        from: &[FromItem],
+    ) -> SqlResult<(DmlScope, Option<Rel>)> {
         let (mut sight, others) = match from.is_empty() {
-            true => (Sight::of(target), None),
+            true => (DmlScope::for_target(target), None),
             false => {
-                let (rel, others) = self.from(from, &Locks::none().naming_places(self.names_places))?;
+                let (rel, others) =
+                    self.from(from, &Locks::none().with_system_columns(self.uses_system_columns))?;
                 (target.joined_with(others)?, Some(rel))
             }
         };
-        if self.names_places && !target.is_view() {
+        if self.uses_system_columns && !target.is_view() {
             let alias = target.scope.columns.first().map_or("", |column| &column.table);
             let width = target.table.columns.len();
             sight.scope.columns.push(id_column(&target.table, alias));
-            sight.behind.push(Expr::Column(width));
+            sight.extra_columns.push(Expr::Column(width));
             if target.parts.is_some() {
                 sight.scope.columns.push(table_column(&target.table, alias));
-                sight.behind.push(Expr::Column(width + 1));
+                sight.extra_columns.push(Expr::Column(width + 1));
             }
         }
         Ok((sight, others))
@@ -139,39 +144,39 @@ impl Binder<'_> {
     fn wanted(
         &mut self,
         condition: Option<&ast::Expr>,
-        target: &Target,
-        sight: &Sight,
+        target: &DmlTarget,
+        sight: &DmlScope,
         others: &Option<Rel>,
     ) -> SqlResult<Wanted> {
         if let Some(ast::Expr { kind: ExprKind::CurrentOf(cursor), .. }) = condition {
             let is_spread = target.parts.as_ref().is_some_and(|parts| !parts.inherited);
-            if others.is_some() || is_spread || target.names_places() {
+            if others.is_some() || is_spread || target.uses_system_columns() {
                 return Err(SqlError::unsupported(
                     "WHERE CURRENT OF with other tables, of a partitioned one, or of a view with ctid",
                 ));
             }
             return Ok(Wanted::Current(cursor.clone()));
         }
-        Ok(Wanted::Rows(self.filter(condition, &sight.scope)?.map(|own| sight.place(target, own))))
+        Ok(Wanted::Rows(self.filter(condition, &sight.scope)?.map(|own| sight.to_runtime_row(target, own))))
     }
 
-    fn found(&mut self, wanted: Wanted, target: &Target, others: Option<Rel>) -> Found {
+    fn found(&mut self, wanted: Wanted, target: &DmlTarget, others: Option<Rel>) -> TargetRowSource {
         let own = match wanted {
             Wanted::Current(cursor) => {
                 let alias = target.alias.clone();
-                return Found::Current { cursor, alias, filter: target.conditions() };
+                return TargetRowSource::CurrentOf { cursor, alias, filter: target.conditions() };
             }
             Wanted::Rows(own) => own,
         };
         let filter = Expr::and(target.conditions().into_iter().chain(own.clone()).collect());
-        let of_views = target.of_views().filter(|_| !target.is_behind_barrier());
+        let of_views = target.view_filter().filter(|_| !target.is_behind_barrier());
         let wanted = Expr::and(of_views.into_iter().chain(own).collect());
         let rel = match others {
             None if target.parts.is_none()
-                && !self.names_places
+                && !self.uses_system_columns
                 && !filter.as_ref().is_some_and(Expr::has_subplan) =>
             {
-                return Found::Alone { alias: target.alias.clone(), filter };
+                return TargetRowSource::SingleTable { alias: target.alias.clone(), filter };
             }
             None => match wanted {
                 Some(filter) => Rel::Filter(Box::new(self.rows_to_change(target)), filter),
@@ -182,25 +187,28 @@ impl Binder<'_> {
                 Rel::Join { kind: JoinKind::Inner, left, right, on: wanted }
             }
         };
-        Found::Joined { rel, condition: filter, divided: target.parts.is_some() }
+        TargetRowSource::Joined { rel, condition: filter, divided: target.parts.is_some() }
     }
 
     /// Returns the target rows that the statement may modify, after row-level security and security barriers.
-    pub(super) fn rows_to_change(&mut self, target: &Target) -> Rel {
+    pub(super) fn rows_to_change(&mut self, target: &DmlTarget) -> Rel {
         let rows = self.with_ids(target);
-        let seen =
-            if target.is_behind_barrier() { target.conditions() } else { Expr::and(target.seen.clone()) };
+        let seen = if target.is_behind_barrier() {
+            target.conditions()
+        } else {
+            Expr::and(target.policy_filters.clone())
+        };
         match seen {
-            Some(seen) => Rel::Secured(Box::new(rows), seen),
+            Some(seen) => Rel::SecurityBarrier(Box::new(rows), seen),
             None => rows,
         }
     }
 
     /// Returns a scan of the target that includes each row's ID and, for a partitioned table, its partition.
-    fn with_ids(&mut self, target: &Target) -> Rel {
+    fn with_ids(&mut self, target: &DmlTarget) -> Rel {
         let read = |table| Rel::Table { table, alias: target.alias.clone(), locking: None, with_id: true };
         match &target.parts {
-            Some(partitions) => self.all_parts(partitions, TableLock::RowExclusive, true, &read),
+            Some(partitions) => self.scan_partitions(partitions, TableLock::RowExclusive, true, &read),
             None => read(target.table.clone()),
         }
     }
@@ -214,36 +222,36 @@ impl Binder<'_> {
     pub(super) fn returning(
         &mut self,
         items: &[ast::Target],
-        target: &Target,
-        sight: &Sight,
+        target: &DmlTarget,
+        sight: &DmlScope,
     ) -> SqlResult<Returning> {
         if items.is_empty() {
             return Ok(Returning::default());
         }
         let outputs: Vec<Output> = self.outputs(items, &sight.scope)?;
         let columns = returning_columns(&outputs, &sight.scope);
-        let exprs = outputs.into_iter().map(|o| sight.place(target, o.typed.expr)).collect();
+        let exprs = outputs.into_iter().map(|o| sight.to_runtime_row(target, o.typed.expr)).collect();
         Ok(Returning { exprs, columns })
     }
 }
 
-impl Target {
+impl DmlTarget {
     /// Returns the scope of a statement whose run-time row holds the target's columns, the row's location, and then the columns of
     /// `others`.
-    pub(super) fn joined_with(&self, others: Scope) -> SqlResult<Sight> {
+    pub(super) fn joined_with(&self, others: Scope) -> SqlResult<DmlScope> {
         let first = self.table.columns.len() + if self.parts.is_some() { 2 } else { 1 };
         let behind = (0..others.columns.len()).map(|n| Expr::Column(first + n)).collect();
-        Ok(Sight { scope: joined(self.scope.clone(), others)?, behind })
+        Ok(DmlScope { scope: joined(self.scope.clone(), others)?, extra_columns: behind })
     }
 }
 
-pub(super) fn undefined_in(column: &str, table: &str) -> SqlError {
+pub(super) fn undefined_column_in(column: &str, table: &str) -> SqlError {
     let message = format!("column \"{column}\" of relation \"{table}\" does not exist");
     SqlError::new(undefined_column(column).sqlstate, message)
 }
 
 /// Rejects an explicit value for a generated column or a GENERATED ALWAYS identity column.
-pub(super) fn refuse(column: &ColumnInfo, message: fn(&str) -> String) -> SqlResult<()> {
+pub(super) fn reject_generated_always(column: &ColumnInfo, message: fn(&str) -> String) -> SqlResult<()> {
     let name = &column.name;
     let why = if column.generated {
         format!("Column \"{name}\" is a generated column.")

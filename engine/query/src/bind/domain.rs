@@ -6,12 +6,12 @@ use sextant_catalog::{ColumnInfo, Definition, DomainInfo, TypeInfo, stored_expr}
 use sextant_parser::ast;
 use sextant_values::{Collation, SqlResult, SqlType};
 
-use super::{Binder, Scope, ScopeColumn, Typed};
+use super::{Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::{DomainRules, Expr};
 
 impl Scope {
     /// Returns the scope of a domain's CHECK constraints, whose only column is VALUE.
-    pub(crate) fn of_value(base: SqlType) -> Scope {
+    pub(crate) fn for_domain_check(base: SqlType) -> Scope {
         let value = ScopeColumn {
             table: String::new(),
             name: "value".to_owned(),
@@ -33,7 +33,7 @@ impl Binder<'_> {
             oid: info.oid,
             schema: info.schema.clone(),
             name: info.name.clone(),
-            shown: self.type_shown(info),
+            display_name: self.user_type_display_name(info),
             not_null: false,
             of_elements: false,
             checks: Vec::new(),
@@ -43,7 +43,7 @@ impl Binder<'_> {
             rules.not_null |= domain.not_null;
             let mut checks = Vec::with_capacity(domain.checks.len());
             for check in &domain.checks {
-                let bound = self.stored(|binder| {
+                let bound = self.bind_stored(|binder| {
                     binder.domain_check(domain.base, &stored_expr::expression(&check.condition)?)
                 });
                 let place = || format!("check constraint \"{}\" of domain \"{}\"", check.name, info.name);
@@ -60,19 +60,19 @@ impl Binder<'_> {
     pub fn domain_check(&mut self, base: SqlType, condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
         let outer = self.aggregates.take();
-        let typed = self.expr(condition, &Scope::of_value(base));
+        let typed = self.expr(condition, &Scope::for_domain_check(base));
         self.aggregates = outer;
         let condition = self.condition(typed?, "CHECK")?;
-        self.refuse_outside(subqueries, &condition, "check constraint")?;
+        self.reject_subqueries_and_params(subqueries, &condition, "check constraint")?;
         Ok(condition)
     }
 
     /// Coerces a value of the base type to the declared type, adding the domain's constraint checks if there are any.
-    pub(super) fn value_of_declared(
+    pub(super) fn coerce_to_domain(
         &mut self,
-        typed: Typed,
+        typed: TypedExpr,
         declared: Option<&TypeInfo>,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         if let Some(info) = declared {
             self.view.require(Definition::Type(info.oid))?;
         }
@@ -80,7 +80,7 @@ impl Binder<'_> {
             let rules = self.domain_rules(info)?.filter(|rules| !rules.is_empty());
             let Some(rules) = rules else { return Ok(typed) };
             let rules = Arc::new(DomainRules { of_elements: true, ..(*rules).clone() });
-            return Ok(Typed { expr: Expr::Domain(Box::new(typed.expr), rules), ..typed });
+            return Ok(TypedExpr { expr: Expr::Domain(Box::new(typed.expr), rules), ..typed });
         }
         let Some(rules) = declared.map(|info| self.domain_rules(info)).transpose()?.flatten() else {
             return Ok(typed);
@@ -92,9 +92,9 @@ impl Binder<'_> {
             None => typed.ty,
         };
         if rules.is_empty() {
-            return Ok(Typed { ty, ..typed });
+            return Ok(TypedExpr { ty, ..typed });
         }
-        Ok(Typed { expr: Expr::Domain(Box::new(typed.expr), rules), ty, ..typed })
+        Ok(TypedExpr { expr: Expr::Domain(Box::new(typed.expr), rules), ty, ..typed })
     }
 
     /// Validates the DEFAULT expression of a domain that is being defined.

@@ -6,25 +6,25 @@ use sextant_parser::ast::{ExprKind, KeywordValue, Literal};
 use sextant_values::{Bits, Datum, Numeric, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::rel::Rel;
-use super::{Binder, Scope, Subquery, SubqueryKind, Typed};
+use super::{Binder, Scope, Subquery, SubqueryKind, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Arm, Comparison, Expr, Switch};
 
 impl Binder<'_> {
     /// Binds an expression over the columns of `scope`.
-    pub(super) fn expr(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn expr(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<TypedExpr> {
         match self.expr_of_kind(expr, scope) {
             Ok(typed) => {
                 self.note_in(|notes| {
                     notes.types.insert(expr.at.0, typed.ty);
                 });
-                Ok(Typed { at: Some(expr.leftmost()), ..typed })
+                Ok(TypedExpr { at: Some(expr.leftmost()), ..typed })
             }
-            Err(error) => Err(self.placed(error, expr.at)),
+            Err(error) => Err(self.with_position(error, expr.at)),
         }
     }
 
-    fn expr_of_kind(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Typed> {
+    fn expr_of_kind(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<TypedExpr> {
         match &expr.kind {
             ExprKind::Column(names) => self.column(names, scope),
             ExprKind::Literal(literal) => self.literal_value(literal),
@@ -35,7 +35,7 @@ impl Binder<'_> {
             ExprKind::Not(arg) => {
                 let typed = self.expr(arg, scope)?;
                 let condition = self.condition(typed, "NOT")?;
-                Ok(Typed::new(Expr::Not(Box::new(condition)), SqlType::BOOL))
+                Ok(TypedExpr::new(Expr::Not(Box::new(condition)), SqlType::BOOL))
             }
             ExprKind::Unary { op, arg } => self.prefix(op, arg, scope),
             ExprKind::Cast { arg, ty } => self.cast(arg, ty, scope),
@@ -51,7 +51,7 @@ impl Binder<'_> {
                     rows => rows,
                 };
                 let exists = Subquery { rel, kind: SubqueryKind::Exists, ty: SqlType::BOOL };
-                Ok(Typed::new(self.place_subquery(exists, args), SqlType::BOOL))
+                Ok(TypedExpr::new(self.subquery_expr(exists, args), SqlType::BOOL))
             }
             ExprKind::Case { operand, whens, otherwise } => {
                 let why = "set-returning functions are not allowed in CASE";
@@ -71,7 +71,7 @@ impl Binder<'_> {
             ExprKind::Greatest(args) | ExprKind::Least(args) => {
                 let greatest = matches!(expr.kind, ExprKind::Greatest(_));
                 let args = self.exprs(args, scope)?;
-                self.extreme(greatest, args)
+                self.greatest_or_least(greatest, args)
             }
             ExprKind::NullIf(a, b) => {
                 let (a, b) = (self.expr(a, scope)?, self.expr(b, scope)?);
@@ -88,11 +88,11 @@ impl Binder<'_> {
         }
     }
 
-    pub(super) fn exprs(&mut self, exprs: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Typed>> {
+    pub(super) fn exprs(&mut self, exprs: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<TypedExpr>> {
         exprs.iter().map(|expr| self.expr(expr, scope)).collect()
     }
 
-    fn column(&mut self, names: &[String], scope: &Scope) -> SqlResult<Typed> {
+    fn column(&mut self, names: &[String], scope: &Scope) -> SqlResult<TypedExpr> {
         if self.variables.is_none() {
             return self.column_of_rows(names, scope);
         }
@@ -105,7 +105,7 @@ impl Binder<'_> {
         }
     }
 
-    fn column_of_rows(&mut self, names: &[String], scope: &Scope) -> SqlResult<Typed> {
+    fn column_of_rows(&mut self, names: &[String], scope: &Scope) -> SqlResult<TypedExpr> {
         // In `schema.table.column`, only the table name is matched against the scope.
         let (table, column) = match names {
             [column] => (None, column),
@@ -123,13 +123,13 @@ impl Binder<'_> {
             }
             Err(error) => match self.system_column((table, column), scope) {
                 Some(found) => found,
-                None => self.elsewhere((table, column), scope, error),
+                None => self.resolve_outer_or_whole_row((table, column), scope, error),
             },
         }
     }
 
     /// Binds `t.*` as a whole-row value, in a place that requires a single value.
-    fn star(&mut self, names: &[String], scope: &Scope) -> SqlResult<Typed> {
+    fn star(&mut self, names: &[String], scope: &Scope) -> SqlResult<TypedExpr> {
         let table = names.last().map(String::as_str).unwrap_or_default();
         if let Some(row) = self.whole_row(table, scope) {
             return Ok(row);
@@ -140,7 +140,7 @@ impl Binder<'_> {
         })
     }
 
-    fn literal_value(&mut self, literal: &Literal) -> SqlResult<Typed> {
+    fn literal_value(&mut self, literal: &Literal) -> SqlResult<TypedExpr> {
         Ok(match literal {
             Literal::Integer(n) => constant(Datum::Int4(*n), SqlType::INT4),
             Literal::Number(text) => number(text)?,
@@ -152,7 +152,7 @@ impl Binder<'_> {
         })
     }
 
-    fn parameter(&mut self, number: u32) -> SqlResult<Typed> {
+    fn parameter(&mut self, number: u32) -> SqlResult<TypedExpr> {
         if let Some(argument) = self.argument(number) {
             return Ok(argument);
         }
@@ -165,11 +165,11 @@ impl Binder<'_> {
         }
         let ty = self.params[n - 1].unwrap_or(SqlType::UNKNOWN);
         let of = self.declared.get(n - 1).cloned().flatten();
-        self.value_of_declared(Typed::new(Expr::Param(n - 1), ty), of.as_deref())
+        self.coerce_to_domain(TypedExpr::new(Expr::Param(n - 1), ty), of.as_deref())
     }
 
     /// Binds a chain of AND or of OR conditions.
-    fn conditions(&mut self, conditions: &[ast::Expr], is_and: bool, scope: &Scope) -> SqlResult<Typed> {
+    fn conditions(&mut self, conditions: &[ast::Expr], is_and: bool, scope: &Scope) -> SqlResult<TypedExpr> {
         let clause = if is_and { "AND" } else { "OR" };
         let mut parts = Vec::with_capacity(conditions.len());
         for condition in conditions {
@@ -181,10 +181,10 @@ impl Binder<'_> {
                 other => parts.push(other),
             }
         }
-        Ok(Typed::new(if is_and { Expr::And(parts) } else { Expr::Or(parts) }, SqlType::BOOL))
+        Ok(TypedExpr::new(if is_and { Expr::And(parts) } else { Expr::Or(parts) }, SqlType::BOOL))
     }
 
-    fn cast(&mut self, arg: &ast::Expr, ty: &ast::TypeName, scope: &Scope) -> SqlResult<Typed> {
+    fn cast(&mut self, arg: &ast::Expr, ty: &ast::TypeName, scope: &Scope) -> SqlResult<TypedExpr> {
         let of = self.type_or_row(ty)?;
         self.note_in(|notes| {
             notes.declared.insert(ty.name.at.0, of.clone());
@@ -195,11 +195,11 @@ impl Binder<'_> {
         };
         let typed = self.coerce(typed, of.ty, Context::Explicit)?;
         let typed = self.fold(typed);
-        self.value_of_declared(typed, of.user.as_deref())
+        self.coerce_to_domain(typed, of.user.as_deref())
     }
 
     /// Binds SQL value functions that have no parentheses, such as CURRENT_DATE.
-    fn keyword(&mut self, value: KeywordValue) -> SqlResult<Typed> {
+    fn keyword(&mut self, value: KeywordValue) -> SqlResult<TypedExpr> {
         use KeywordValue as K;
         let name = match value {
             K::CurrentTimestamp(_) => "now",
@@ -232,7 +232,7 @@ impl Binder<'_> {
         conditions: &[(ast::Expr, ast::Expr)],
         otherwise: Option<&ast::Expr>,
         scope: &Scope,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let operand = operand.map(|e| self.expr(e, scope)).transpose()?;
         let (mut whens, mut arms) = (Vec::with_capacity(conditions.len()), Vec::new());
         let mut results = Vec::with_capacity(conditions.len() + 1);
@@ -242,8 +242,8 @@ impl Binder<'_> {
             let when = self.expr(condition, scope)?;
             match &operand {
                 Some(operand) if operand.expr.is_volatile() && operand.ty.is_comparable() => {
-                    let value = Typed { expr: Expr::Column(0), ..operand.clone() };
-                    arms.push(self.comparable("=", value, when)?);
+                    let value = TypedExpr { expr: Expr::Column(0), ..operand.clone() };
+                    arms.push(self.coerce_for_comparison("=", value, when)?);
                 }
                 Some(operand) => whens.push(self.compare(Comparison::Eq, operand.clone(), when)?.expr),
                 None => whens.push(self.condition(when, "CASE/WHEN")?),
@@ -253,7 +253,7 @@ impl Binder<'_> {
         if let Some(otherwise) = otherwise {
             results[0] = self.expr(otherwise, scope)?;
         }
-        let collated = self.together(&results)?;
+        let collated = self.common_collation(&results)?;
         let (mut results, ty) = self.unify(results, "CASE")?;
         let otherwise = results.remove(0);
         if let Some(operand) = operand.filter(|_| !arms.is_empty()) {
@@ -264,19 +264,19 @@ impl Binder<'_> {
                 then,
             });
             let switch = Switch { operand: operand.expr, arms: arms.collect(), otherwise: Some(otherwise) };
-            return Ok(Typed::new(Expr::Switch(Box::new(switch)), ty).collated(collated));
+            return Ok(TypedExpr::new(Expr::Switch(Box::new(switch)), ty).collated(collated));
         }
         let whens = whens.into_iter().zip(results).collect();
-        Ok(Typed::new(Expr::Case(whens, Box::new(otherwise)), ty).collated(collated))
+        Ok(TypedExpr::new(Expr::Case(whens, Box::new(otherwise)), ty).collated(collated))
     }
 }
 
-pub(super) fn constant(datum: Datum, ty: SqlType) -> Typed {
-    Typed::new(Expr::Const(datum), ty)
+pub(super) fn constant(datum: Datum, ty: SqlType) -> TypedExpr {
+    TypedExpr::new(Expr::Const(datum), ty)
 }
 
 /// Binds a numeric literal that the lexer did not accept as int4. With its sign it may still fit, as -2147483648 does.
-fn number(text: &str) -> SqlResult<Typed> {
+fn number(text: &str) -> SqlResult<TypedExpr> {
     if let Ok(n) = text.parse::<i32>() {
         return Ok(constant(Datum::Int4(n), SqlType::INT4));
     }

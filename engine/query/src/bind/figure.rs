@@ -4,11 +4,11 @@ use sextant_parser::ast::{Expr, ExprKind, KeywordValue, Literal, Query, QueryBod
 
 /// Returns the name of an output column that has no alias.
 pub(super) fn output_name(expr: &Expr) -> String {
-    figured_name(expr).unwrap_or_else(|| UNNAMED.to_owned())
+    implied_column_name(expr).unwrap_or_else(|| UNNAMED.to_owned())
 }
 
 /// Returns the column name that an expression implies, if any.
-pub fn figured_name(expr: &Expr) -> Option<String> {
+pub fn implied_column_name(expr: &Expr) -> Option<String> {
     figure(expr).map(|(name, _)| name)
 }
 

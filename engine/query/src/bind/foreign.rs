@@ -8,33 +8,33 @@ use sextant_catalog::{ForeignAction, ForeignKeyInfo, IndexInfo, Partitions, Tabl
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, TextOrder, oids};
 
-use super::{Binder, Rules, Triggers};
+use super::{Binder, RowConstraints, Triggers};
 use crate::expr::Expr;
 use crate::expr::cast::cast;
 
 /// The tables that a statement may reach through foreign keys, by OID. Empty if no foreign keys are involved.
 #[derive(Debug, Default)]
-pub struct Referential {
-    pub tables: BTreeMap<u32, Linked>,
+pub struct ForeignKeyGraph {
+    pub tables: BTreeMap<u32, TableForeignKeys>,
     /// The triggers of the tables in `tables`, of the target table and of its partitions, by table OID.
     pub triggers: BTreeMap<u32, Arc<Triggers>>,
 }
 
 /// A table with its incoming and outgoing foreign keys.
 #[derive(Debug)]
-pub struct Linked {
+pub struct TableForeignKeys {
     pub table: Arc<TableInfo>,
     /// The constraints and generated columns to apply to a row that a referential action modifies.
-    pub rules: Rules,
+    pub rules: RowConstraints,
     /// The foreign keys that reference this table.
-    pub referred: Vec<Arc<Link>>,
+    pub incoming: Vec<Arc<ForeignKeyLink>>,
     /// The foreign keys defined on this table.
-    pub refers: Vec<Arc<Link>>,
+    pub outgoing: Vec<Arc<ForeignKeyLink>>,
 }
 
 /// A foreign key, with the tables and indexes needed to check it in both directions.
 #[derive(Debug)]
-pub struct Link {
+pub struct ForeignKeyLink {
     pub key: Arc<ForeignKeyInfo>,
     pub child: Arc<TableInfo>,
     /// The table that the key was declared on: `child`, or a partitioned table above it.
@@ -47,19 +47,19 @@ pub struct Link {
     /// The DEFAULT of each of the key's columns, for SET DEFAULT.
     pub defaults: Vec<Expr>,
     /// Set if the referenced table is partitioned.
-    below: Option<Below>,
+    below: Option<ReferencedPartitions>,
     /// The catalog version from which the table descriptions were taken.
     pub catalog_version: u64,
 }
 
 /// The partitions of a referenced table, and one link of the same foreign key for each leaf partition.
 #[derive(Debug)]
-struct Below {
+struct ReferencedPartitions {
     partitions: Arc<Partitions>,
-    links: BTreeMap<u32, Arc<Link>>,
+    links: BTreeMap<u32, Arc<ForeignKeyLink>>,
 }
 
-impl Link {
+impl ForeignKeyLink {
     /// Extracts the key from a referencing row, converted to the types of the referenced columns.
     pub fn parent_key(&self, row: &[Datum]) -> SqlResult<Vec<Datum>> {
         let pairs = self.key.columns.iter().zip(&self.key.parent_columns);
@@ -71,7 +71,7 @@ impl Link {
     }
 
     /// Converts a key of `old`, an earlier link of the same constraint, to the types that the parent's columns have now.
-    pub fn retyped_key(&self, old: &Link, key: &[Datum]) -> SqlResult<Vec<Datum>> {
+    pub fn retyped_key(&self, old: &ForeignKeyLink, key: &[Datum]) -> SqlResult<Vec<Datum>> {
         let pairs = old.key.parent_columns.iter().zip(&self.key.parent_columns).zip(key);
         pairs
             .map(|((was, is), value)| as_key(value, old.parent.columns[*was].ty, self.parent.columns[*is].ty))
@@ -84,7 +84,7 @@ impl Link {
     }
 
     /// Returns the link to the table or leaf partition that would hold the referenced row with this key.
-    pub fn holder(&self, key: &[Datum]) -> Option<&Link> {
+    pub fn link_for_key(&self, key: &[Datum]) -> Option<&ForeignKeyLink> {
         let Some(below) = &self.below else { return Some(self) };
         let mut row = vec![Datum::Null; self.parent.columns.len()];
         for (n, value) in self.key.parent_columns.iter().zip(key) {
@@ -97,7 +97,7 @@ impl Link {
 
     /// Returns the links to all partitions of the referenced table. If an earlier release lost a partition bound, a row may be in
     /// any of them.
-    pub fn all_holders(&self) -> impl Iterator<Item = &Link> + Send {
+    pub fn partition_links(&self) -> impl Iterator<Item = &ForeignKeyLink> + Send {
         self.below.iter().flat_map(|below| below.links.values()).map(|link| &**link)
     }
 
@@ -108,14 +108,14 @@ impl Link {
 
 /// Converts a value for comparison with a referenced column of type `to`.
 fn as_key(value: &Datum, from: SqlType, to: SqlType) -> SqlResult<Datum> {
-    if value.is_null() || same_keys(from, to) {
+    if value.is_null() || are_key_compatible(from, to) {
         return Ok(value.clone());
     }
     cast(value, from, to.plain(), false, &Formatting::default())
 }
 
 /// Whether values of two types compare without conversion, so that an index on one type can be searched with the other.
-pub fn same_keys(a: SqlType, b: SqlType) -> bool {
+pub fn are_key_compatible(a: SqlType, b: SqlType) -> bool {
     let integer = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
     let string = |ty: SqlType| ty.is_string() && !ty.is_loose_string();
     a.oid == b.oid || (integer(a) && integer(b)) || (string(a) && string(b))
@@ -136,22 +136,24 @@ fn index_over(table: &TableInfo, columns: &[usize], orders: &[TextOrder]) -> Opt
 
 impl Binder<'_> {
     /// Collects the foreign keys and triggers that a modification of `table` involves, and records the table locks that they need.
-    pub fn referential(
+    pub fn foreign_key_graph(
         &mut self,
         table: &Arc<TableInfo>,
         parts: Option<&Partitions>,
-    ) -> SqlResult<Referential> {
-        self.linked(table, parts, |binder, key, table| binder.fires(binder.view.key_state(key, table)))
+    ) -> SqlResult<ForeignKeyGraph> {
+        self.filtered_foreign_key_graph(table, parts, |binder, key, table| {
+            binder.fires(binder.view.foreign_key_state(key, table))
+        })
     }
 
     /// Like `referential`, but includes only the foreign keys that `counts` accepts.
-    pub fn linked(
+    pub fn filtered_foreign_key_graph(
         &mut self,
         table: &Arc<TableInfo>,
         parts: Option<&Partitions>,
         counts: fn(&Self, &ForeignKeyInfo, u32) -> bool,
-    ) -> SqlResult<Referential> {
-        let mut referential = Referential::default();
+    ) -> SqlResult<ForeignKeyGraph> {
+        let mut referential = ForeignKeyGraph::default();
         // The rows of a partitioned table are stored in its leaf partitions.
         let mut todo = match parts {
             Some(partitions) => partitions.leaves().into_iter().map(|(leaf, _)| leaf).collect(),
@@ -166,24 +168,24 @@ impl Binder<'_> {
             if referential.tables.contains_key(&table.oid) {
                 continue;
             }
-            let mut linked = Linked {
-                rules: self.rules(&table)?,
+            let mut linked = TableForeignKeys {
+                rules: self.row_constraints(&table)?,
                 table: table.clone(),
-                referred: Vec::new(),
-                refers: Vec::new(),
+                incoming: Vec::new(),
+                outgoing: Vec::new(),
             };
             for key in &table.foreign_keys {
                 if !counts(self, key, table.oid) {
                     continue;
                 }
-                linked.refers.push(self.link(table.clone(), key)?);
+                linked.outgoing.push(self.bind_foreign_key(table.clone(), key)?);
                 self.tables.push((key.parent, TableLock::RowShare));
             }
             for (child, key) in self.view.referring(table.oid) {
                 if !counts(self, &key, table.oid) {
                     continue;
                 }
-                let mut link = self.link(child.clone(), &key)?;
+                let mut link = self.bind_foreign_key(child.clone(), &key)?;
                 if let Some(own) = link.below.as_ref().and_then(|below| below.links.get(&table.oid)) {
                     link = own.clone();
                 }
@@ -193,7 +195,7 @@ impl Binder<'_> {
                 if changes {
                     todo.push(child);
                 }
-                linked.referred.push(link);
+                linked.incoming.push(link);
             }
             referential.tables.insert(table.oid, linked);
         }
@@ -206,7 +208,11 @@ impl Binder<'_> {
         Ok(referential)
     }
 
-    pub fn link(&mut self, child: Arc<TableInfo>, key: &Arc<ForeignKeyInfo>) -> SqlResult<Arc<Link>> {
+    pub fn bind_foreign_key(
+        &mut self,
+        child: Arc<TableInfo>,
+        key: &Arc<ForeignKeyInfo>,
+    ) -> SqlResult<Arc<ForeignKeyLink>> {
         let missing =
             || SqlError::corrupt(format!("foreign key \"{}\" refers to what is not there", key.name));
         let parent = self.view.table(key.parent).cloned().ok_or_else(missing)?;
@@ -215,7 +221,7 @@ impl Binder<'_> {
             Some(partitions) => Some(self.below(&child, key, partitions)?),
             None => None,
         };
-        let owner = self.first_with(&child, key);
+        let owner = self.declaring_table(&child, key);
         let default = |n: &usize| {
             let own = child.columns.get(*n).ok_or_else(missing)?;
             let there = owner.column(&own.name).and_then(|n| owner.columns.get(n));
@@ -224,21 +230,31 @@ impl Binder<'_> {
         let defaults = key.columns.iter().map(default).collect::<SqlResult<Vec<_>>>()?;
         let pairs = key.columns.iter().zip(&key.parent_columns);
         let mut types = pairs.map(|(own, other)| (child.columns[*own].ty, parent.columns[*other].ty));
-        let comparable = types.all(|(own, other)| same_keys(own, other));
+        let comparable = types.all(|(own, other)| are_key_compatible(own, other));
         let orders: Vec<_> =
             key.parent_columns.iter().map(|n| parent.columns[*n].ty.collation.order).collect();
         let child_index = comparable.then(|| index_over(&child, &key.columns, &orders)).flatten();
         let (key, catalog_version) = (key.clone(), self.view.version);
-        Ok(Arc::new(Link { key, child, owner, parent, index, child_index, defaults, below, catalog_version }))
+        Ok(Arc::new(ForeignKeyLink {
+            key,
+            child,
+            owner,
+            parent,
+            index,
+            child_index,
+            defaults,
+            below,
+            catalog_version,
+        }))
     }
 
     /// Binds a foreign key again after the catalog has changed. Returns `None` if the key or one of its tables is gone.
-    pub fn relink(&mut self, old: &Link) -> SqlResult<Option<Arc<Link>>> {
+    pub fn rebind_foreign_key(&mut self, old: &ForeignKeyLink) -> SqlResult<Option<Arc<ForeignKeyLink>>> {
         let Some(child) = self.view.table(old.child.oid).cloned() else { return Ok(None) };
         let Some(key) = child.foreign_keys.iter().find(|key| key.oid == old.key.oid).cloned() else {
             return Ok(None);
         };
-        let link = self.link(child, &key)?;
+        let link = self.bind_foreign_key(child, &key)?;
         Ok(match &link.below {
             Some(below) if link.parent.oid != old.parent.oid => below.links.get(&old.parent.oid).cloned(),
             _ => Some(link),
@@ -247,11 +263,11 @@ impl Binder<'_> {
 
     /// Returns the table on which a foreign key was declared. Partitions inherit the key from that table, and SET DEFAULT uses its
     /// defaults.
-    fn first_with(&self, child: &Arc<TableInfo>, key: &ForeignKeyInfo) -> Arc<TableInfo> {
+    fn declaring_table(&self, child: &Arc<TableInfo>, key: &ForeignKeyInfo) -> Arc<TableInfo> {
         let above = |table: &Arc<TableInfo>| {
             let parent = self.view.table(table.partition_of.as_ref()?.parent)?;
             let gives = |above: &Arc<ForeignKeyInfo>| {
-                table.key_from(parent, above).is_some_and(|own| own.name == key.name)
+                table.inherited_foreign_key(parent, above).is_some_and(|own| own.name == key.name)
             };
             parent.foreign_keys.iter().any(gives).then(|| parent.clone())
         };
@@ -264,7 +280,7 @@ impl Binder<'_> {
         child: &Arc<TableInfo>,
         key: &Arc<ForeignKeyInfo>,
         partitions: Arc<Partitions>,
-    ) -> SqlResult<Below> {
+    ) -> SqlResult<ReferencedPartitions> {
         let mut links = BTreeMap::new();
         for (leaf, places) in partitions.leaves() {
             let missing = || {
@@ -280,8 +296,8 @@ impl Binder<'_> {
             let index = leaf.indexes.iter().find(fits).ok_or_else(missing)?.oid;
             self.tables.push((leaf.oid, TableLock::RowShare));
             let own = ForeignKeyInfo { parent: leaf.oid, parent_columns, index, ..(**key).clone() };
-            links.insert(leaf.oid, self.link(child.clone(), &Arc::new(own))?);
+            links.insert(leaf.oid, self.bind_foreign_key(child.clone(), &Arc::new(own))?);
         }
-        Ok(Below { partitions, links })
+        Ok(ReferencedPartitions { partitions, links })
     }
 }

@@ -6,7 +6,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::rel::SortKey;
 use super::window::WINDOWING_ERROR;
-use super::{Binder, Scope, Typed};
+use super::{Binder, Scope, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Comparison, Expr, cast};
 
@@ -14,33 +14,33 @@ use crate::expr::{Comparison, Expr, cast};
 #[derive(Debug, Clone, PartialEq)]
 pub struct Frame {
     pub units: FrameUnits,
-    pub start: Edge,
-    pub end: Edge,
+    pub start: FrameEdge,
+    pub end: FrameEdge,
     pub exclude: FrameExclusion,
 }
 
 /// The start or end bound of a window frame.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Edge {
+pub enum FrameEdge {
     /// UNBOUNDED PRECEDING for a start bound, UNBOUNDED FOLLOWING for an end bound.
     Unbounded,
     CurrentRow,
-    Offset(Box<Offset>),
+    Offset(Box<FrameOffset>),
 }
 
 /// An `offset PRECEDING` or `offset FOLLOWING` bound, in rows, peer groups or a value distance.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Offset {
+pub struct FrameOffset {
     pub preceding: bool,
     /// The offset, which is constant for all rows.
     pub by: Expr,
     /// Set in RANGE mode only.
-    pub distance: Option<Distance>,
+    pub distance: Option<RangeOffsetExprs>,
 }
 
 /// The expressions that test whether a sort key lies within a RANGE offset.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Distance {
+pub struct RangeOffsetExprs {
     /// Computes the boundary value from the current row's sort key (column 0) and the offset (column 1).
     pub limit: Expr,
     /// Tests whether a sort key (column 0) is on the frame's side of the boundary value (column 1).
@@ -53,8 +53,8 @@ impl Frame {
     /// Returns the offset expressions of the frame's bounds.
     pub fn offsets(&self) -> impl Iterator<Item = &Expr> {
         [&self.start, &self.end].into_iter().filter_map(|edge| match edge {
-            Edge::Offset(offset) => Some(&offset.by),
-            Edge::Unbounded | Edge::CurrentRow => None,
+            FrameEdge::Offset(offset) => Some(&offset.by),
+            FrameEdge::Unbounded | FrameEdge::CurrentRow => None,
         })
     }
 }
@@ -64,8 +64,8 @@ impl Default for Frame {
     fn default() -> Frame {
         Frame {
             units: FrameUnits::Range,
-            start: Edge::Unbounded,
-            end: Edge::CurrentRow,
+            start: FrameEdge::Unbounded,
+            end: FrameEdge::CurrentRow,
             exclude: FrameExclusion::NoOthers,
         }
     }
@@ -87,10 +87,12 @@ impl Binder<'_> {
         units: FrameUnits,
         order: &[SortKey],
         is_end: bool,
-    ) -> SqlResult<Edge> {
+    ) -> SqlResult<FrameEdge> {
         let (offset, preceding) = match bound {
-            FrameBound::UnboundedPreceding | FrameBound::UnboundedFollowing => return Ok(Edge::Unbounded),
-            FrameBound::CurrentRow => return Ok(Edge::CurrentRow),
+            FrameBound::UnboundedPreceding | FrameBound::UnboundedFollowing => {
+                return Ok(FrameEdge::Unbounded);
+            }
+            FrameBound::CurrentRow => return Ok(FrameEdge::CurrentRow),
             FrameBound::Preceding(offset) => (offset, true),
             FrameBound::Following(offset) => (offset, false),
         };
@@ -106,7 +108,7 @@ impl Binder<'_> {
         let typed = self.expr(offset, &Scope::default()).map_err(|error| match error.sqlstate {
             sqlstate::UNDEFINED_COLUMN | sqlstate::UNDEFINED_TABLE => {
                 let message = format!("argument of {words} must not contain variables");
-                self.placed(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message), offset.at)
+                self.with_position(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message), offset.at)
             }
             _ => error,
         })?;
@@ -114,9 +116,9 @@ impl Binder<'_> {
         let offset = match (units, order) {
             (FrameUnits::Range, [by]) => self.distance(typed, by, preceding, is_end),
             _ => {
-                let shown = self.shown(typed.ty);
+                let shown = self.type_display_name(typed.ty);
                 self.coerce(typed, SqlType::INT8, Context::Assignment)
-                    .map(|typed| Offset { preceding, by: typed.expr, distance: None })
+                    .map(|typed| FrameOffset { preceding, by: typed.expr, distance: None })
                     .map_err(|error| match error.sqlstate {
                         sqlstate::CANNOT_COERCE => {
                             let message =
@@ -127,23 +129,31 @@ impl Binder<'_> {
                     })
             }
         };
-        offset.map(|offset| Edge::Offset(Box::new(offset))).map_err(|error| self.placed(error, at))
+        offset
+            .map(|offset| FrameEdge::Offset(Box::new(offset)))
+            .map_err(|error| self.with_position(error, at))
     }
 
     /// Binds a RANGE offset. The frame ends where the ORDER BY value is farther than the offset from that of the current row.
-    fn distance(&mut self, offset: Typed, by: &SortKey, preceding: bool, is_end: bool) -> SqlResult<Offset> {
+    fn distance(
+        &mut self,
+        offset: TypedExpr,
+        by: &SortKey,
+        preceding: bool,
+        is_end: bool,
+    ) -> SqlResult<FrameOffset> {
         let ty = self.offset_type(by.ty, offset.ty)?;
         let offset = self.coerce(offset, ty, Context::Implicit)?;
-        let side = |n, ty: SqlType| Typed::new(Expr::Column(n), ty.plain());
+        let side = |n, ty: SqlType| TypedExpr::new(Expr::Column(n), ty.plain());
         let descending = by.order.descending;
         let symbol = if preceding != descending { "-" } else { "+" };
         let limit = self.binary(symbol, side(0, by.ty), side(1, ty))?;
         let op = if is_end != descending { Comparison::Le } else { Comparison::Ge };
         let within = self.compare(op, side(0, by.ty), side(1, limit.ty))?.expr;
-        let zero = Typed::new(Expr::Const(Datum::text("0")), SqlType::UNKNOWN);
+        let zero = TypedExpr::new(Expr::Const(Datum::text("0")), SqlType::UNKNOWN);
         let negative = self.compare(Comparison::Lt, side(0, ty), zero)?.expr;
-        let distance = Some(Distance { limit: limit.expr, within, negative });
-        Ok(Offset { preceding, by: offset.expr, distance })
+        let distance = Some(RangeOffsetExprs { limit: limit.expr, within, negative });
+        Ok(FrameOffset { preceding, by: offset.expr, distance })
     }
 
     /// Chooses the type of a RANGE offset, like PostgreSQL's `transformFrameOffset`.
@@ -152,7 +162,7 @@ impl Binder<'_> {
         let refuse = |more: String| {
             let message = format!(
                 "RANGE with offset PRECEDING/FOLLOWING is not supported for column type {}{more}",
-                self.shown(column)
+                self.type_display_name(column)
             );
             SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
         };
@@ -163,7 +173,7 @@ impl Binder<'_> {
             None => {
                 let fits = |ty: &&SqlType| cast::context(given, **ty) == Some(Context::Implicit);
                 known.iter().find(fits).copied().ok_or_else(|| {
-                    refuse(format!(" and offset type {}", self.shown(given)))
+                    refuse(format!(" and offset type {}", self.type_display_name(given)))
                         .hint("Cast the offset value to an appropriate type.")
                 })
             }

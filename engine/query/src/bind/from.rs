@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use std::ops::Range;
 use std::sync::Arc;
 
-use sextant_catalog::system_tables::is_read_apart;
+use sextant_catalog::system_tables::is_read_on_demand;
 use sextant_catalog::{Relation, SequenceInfo, TableInfo, limits};
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, ExprKind, FromItem, JoinCondition};
@@ -15,8 +15,8 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use super::locking::{Locks, id_column, is_hidden, table_column};
 use super::rel::{JoinKind, Rel};
 use super::rows::TableFunctions;
-use super::uses::to_read;
-use super::{Binder, Scope, ScopeColumn, Typed, undefined_table};
+use super::uses::read_privileges;
+use super::{Binder, Scope, ScopeColumn, TypedExpr, undefined_table};
 use crate::expr::cast::Context;
 use crate::expr::{Call, Comparison, EvalCx, Expr};
 use crate::system::SystemRelation;
@@ -47,27 +47,27 @@ impl Binder<'_> {
             result = Some(match result {
                 None => self.table_reference(item, locks)?,
                 Some(left) => {
-                    let (right, args) = self.beside_it(&left.1, item, locks)?;
+                    let (right, args) = self.lateral_item(&left.1, item, locks)?;
                     cross(left, right, args)?
                 }
             });
         }
         self.from_base = base;
-        Ok(result.unwrap_or((Rel::One, Scope::default())))
+        Ok(result.unwrap_or((Rel::SingleRow, Scope::default())))
     }
 
     /// Binds a FROM item that may reference the preceding items. Also returns its lateral references.
-    fn beside_it(
+    fn lateral_item(
         &mut self,
         left: &Scope,
         item: &FromItem,
         locks: &Locks<'_>,
     ) -> SqlResult<((Rel, Scope), Vec<Expr>)> {
-        match may_look_left(item) {
-            true => self.looking_at(left, |binder| binder.table_reference(item, locks)),
+        match is_lateral(item) {
+            true => self.with_outer_scope(left, |binder| binder.table_reference(item, locks)),
             false => {
                 let bound = self.table_reference(item, locks);
-                Ok((bound.map_err(|error| not_from_here(error, left))?, Vec::new()))
+                Ok((bound.map_err(|error| add_lateral_hint(error, left))?, Vec::new()))
             }
         }
     }
@@ -84,8 +84,8 @@ impl Binder<'_> {
                 let (rel, scope) = self.named((&relation.name, relation.only), alias.as_ref(), locks)?;
                 match sample {
                     Some(sample) => match rel {
-                        Rel::Secured(rows, seen) => {
-                            Ok((Rel::Secured(Box::new(self.sample(*rows, sample)?), seen), scope))
+                        Rel::SecurityBarrier(rows, seen) => {
+                            Ok((Rel::SecurityBarrier(Box::new(self.sample(*rows, sample)?), seen), scope))
                         }
                         rel => Ok((self.sample(rel, sample)?, scope)),
                     },
@@ -98,12 +98,12 @@ impl Binder<'_> {
                 let copied = |found: (Rel, Scope)| {
                     let name =
                         found.1.columns.first().map_or_else(String::new, |column| column.table.clone());
-                    locks.copied(found, &name)
+                    locks.with_row_copy(found, &name)
                 };
                 if let ([(function, _)], false) = (&functions[..], *ordinality)
                     && let ExprKind::Call(call) = &function.kind
                     && call.args.is_empty()
-                    && let Some(relation) = system::of_function(call.name.schema(), call.name.name())
+                    && let Some(relation) = system::relation_of_function(call.name.schema(), call.name.name())
                 {
                     return aliased(of_system(relation, call.name.name()), alias).map(copied);
                 }
@@ -112,9 +112,10 @@ impl Binder<'_> {
             }
             FromItem::Query { lateral, query, alias, .. } => {
                 let name = alias.as_ref().map_or("", |alias| &alias.name);
-                let rows =
-                    |binder: &mut Self| binder.nested(|binder| binder.rows_to_lock(query, name, locks));
-                aliased(if *lateral { rows(self)? } else { self.apart(rows)? }, alias.as_ref())
+                let rows = |binder: &mut Self| {
+                    binder.nested(|binder| binder.subquery_with_locks(query, name, locks))
+                };
+                aliased(if *lateral { rows(self)? } else { self.without_lateral(rows)? }, alias.as_ref())
             }
             FromItem::XmlTable(_) => Err(SqlError::unsupported("XMLTABLE")),
             FromItem::Join { .. } => self.joins(item, locks),
@@ -171,14 +172,14 @@ impl Binder<'_> {
                     let message = "TABLESAMPLE REPEATABLE parameter cannot be null";
                     return Err(SqlError::new(INVALID_REPEAT, message));
                 }
-                let place = Typed::new(Expr::Column(table.columns.len()), SqlType::INT8);
+                let place = TypedExpr::new(Expr::Column(table.columns.len()), SqlType::INT8);
                 let rel = Rel::Table { table, alias, locking, with_id: true };
                 (rel, self.call("_chance_of_row", vec![place, seed])?)
             }
             (Some(_), _) => return Err(SqlError::unsupported("TABLESAMPLE with REPEATABLE in this place")),
             (None, rel) => (rel, self.call("random", Vec::new())?),
         };
-        let hundred = Typed::new(Expr::Const(Datum::Float8(100.0)), SqlType::FLOAT8);
+        let hundred = TypedExpr::new(Expr::Const(Datum::Float8(100.0)), SqlType::FLOAT8);
         let chance = self.arithmetic("*", random, hundred)?;
         let chosen = self.compare(Comparison::Lt, chance, percent)?;
         let width = rel.width() - usize::from(sample.seed.is_some());
@@ -199,7 +200,7 @@ impl Binder<'_> {
         }
         let mut left = self.table_reference(first, locks)?;
         for (kind, right, condition, alias) in chain.into_iter().rev() {
-            let (right, args) = self.beside_it(&left.1, right, locks)?;
+            let (right, args) = self.lateral_item(&left.1, right, locks)?;
             left = self.join(left, (right, args), (kind, condition), locks)?;
             if let Some(alias) = alias {
                 locks.refuse(&alias.name, "a join")?;
@@ -237,7 +238,7 @@ impl Binder<'_> {
         let widths = (left.1.columns.len(), right.1.columns.len());
         let (left_rel, right_rel) = (left.0, right.0);
         let mut scope = joined(left.1, right.1)?;
-        scope.left_out.extend(left_out);
+        scope.nullable_tables.extend(left_out);
         let (on, merged) = self.join_condition(condition, &mut scope, widths.0, (kind, swap))?;
         let (left_rel, right_rel) = (Box::new(left_rel), Box::new(right_rel));
         let (right_rel, args) = match swap || kind == JoinKind::Full {
@@ -280,13 +281,13 @@ impl Binder<'_> {
             JoinCondition::None => return Ok((None, Vec::new())),
             JoinCondition::On(condition) => {
                 let why = "set-returning functions are not allowed in JOIN conditions";
-                let bind = |binder: &mut Self| binder.apart(|binder| binder.expr(condition, scope));
+                let bind = |binder: &mut Self| binder.without_lateral(|binder| binder.expr(condition, scope));
                 let typed = self.without_sets(why, bind)?;
                 return Ok((Some(self.condition(typed, "JOIN/ON")?), Vec::new()));
             }
             JoinCondition::Using(columns, alias) => (columns.clone(), alias.as_deref()),
             JoinCondition::Natural => {
-                let shown = scope.shown();
+                let shown = scope.star_columns();
                 let name = |n: &usize| scope.columns[*n].name.clone();
                 let right: HashSet<String> = shown.iter().filter(|n| **n >= left).map(name).collect();
                 (
@@ -341,51 +342,51 @@ impl Binder<'_> {
     ) -> SqlResult<(Rel, Scope)> {
         let shown = alias.map_or(name.name(), |alias| &alias.name);
         if name.schema().is_none()
-            && let Some((rel, mut scope)) = self.common(name.name())?
+            && let Some((rel, mut scope)) = self.cte_reference(name.name())?
         {
             locks.refuse(shown, "a WITH query")?;
             scope.columns.iter_mut().for_each(|c| shown.clone_into(&mut c.table));
-            return aliased(locks.copied((rel, scope), shown), alias);
+            return aliased(locks.with_row_copy((rel, scope), shown), alias);
         }
         if name.schema().is_none()
-            && let Some(given) = self.given_table(name.name(), shown)
+            && let Some(given) = self.transition_table(name.name(), shown)
         {
             locks.refuse(shown, "a named tuplestore")?;
-            return aliased(locks.copied(given, shown), alias);
+            return aliased(locks.with_row_copy(given, shown), alias);
         }
-        if self.meant(name.schema(), name.name()).is_none()
+        if self.recorded_relation(name.schema(), name.name()).is_none()
             && let Some(relation) = system::find(name.schema(), name.name())
         {
             locks.refuse(shown, "a system catalog")?;
-            self.use_relation(relation.oid, to_read(false));
+            self.use_relation(relation.oid, read_privileges(false));
             self.note_in(|notes| {
                 notes.relations.insert(name.at.0, relation.oid);
             });
-            let read = match self.view.table(relation.oid).filter(|_| is_read_apart(relation.oid)) {
-                Some(table) => self.of_objects(relation, table.clone(), shown)?,
+            let read = match self.view.table(relation.oid).filter(|_| is_read_on_demand(relation.oid)) {
+                Some(table) => self.large_object_catalog(relation, table.clone(), shown)?,
                 None => of_system(relation, shown),
             };
-            return aliased(locks.copied(read, shown), alias);
+            return aliased(locks.with_row_copy(read, shown), alias);
         }
-        let found = self.find(name)?.ok_or_else(|| self.placed(undefined_table(name), name.at))?;
+        let found = self.find(name)?.ok_or_else(|| self.with_position(undefined_table(name), name.at))?;
         let shown = shown.to_owned();
         if let Relation::View(view) = &found {
             let (rel, mut scope) = self.read_view(view, shown, locks)?;
-            self.freeze(view.oid, &mut scope);
+            self.apply_recorded_column_names(view.oid, &mut scope);
             return aliased((rel, scope), alias);
         }
         if let Relation::Sequence(sequence) = &found {
             locks.refuse(&shown, "a sequence")?;
-            self.use_relation(sequence.oid, to_read(false));
-            return aliased(locks.copied(of_sequence(sequence, &shown), &shown), alias);
+            self.use_relation(sequence.oid, read_privileges(false));
+            return aliased(locks.with_row_copy(of_sequence(sequence, &shown), &shown), alias);
         }
         let (rel, mut scope) = self.rows_of_table((name, only), &shown, locks)?;
-        self.freeze(found.oid(), &mut scope);
+        self.apply_recorded_column_names(found.oid(), &mut scope);
         aliased((rel, scope), alias)
     }
 
     /// Binds the large object catalogs, which are read from their underlying tables.
-    fn of_objects(
+    fn large_object_catalog(
         &mut self,
         relation: &'static SystemRelation,
         table: Arc<TableInfo>,
@@ -414,28 +415,28 @@ impl Binder<'_> {
         shown: &str,
         locks: &Locks<'_>,
     ) -> SqlResult<(Rel, Scope)> {
-        let is_locked = locks.of(shown).is_some();
+        let is_locked = locks.lock_for(shown).is_some();
         let lock = if is_locked { TableLock::RowShare } else { TableLock::AccessShare };
         let table = self.table(name, lock)?;
-        self.use_relation(table.oid, to_read(is_locked));
+        self.use_relation(table.oid, read_privileges(is_locked));
         let secured = table.clone();
-        let parts = if only { self.view.partitions(&table) } else { self.view.spread(&table) };
+        let parts = if only { self.view.partitions(&table) } else { self.view.expand_hierarchy(&table) };
         let (rel, scope) = match parts {
             None => locks.table(table, shown.to_owned()),
             Some(partitions) => {
-                let marks = locks.marks_parts();
+                let marks = locks.needs_table_oids();
                 let read = |leaf| {
                     let alias = shown.to_owned();
-                    Rel::Table { table: leaf, alias, locking: locks.here(shown), with_id: marks }
+                    Rel::Table { table: leaf, alias, locking: locks.scan_lock(shown), with_id: marks }
                 };
                 let mut scope = Scope::of_table(&table, shown);
                 if marks {
                     scope.columns.extend([id_column(&table, shown), table_column(&table, shown)]);
                 }
-                (self.all_parts(&partitions, lock, marks, &read), scope)
+                (self.scan_partitions(&partitions, lock, marks, &read), scope)
             }
         };
-        Ok((self.visible(rel, &secured, is_locked)?, scope))
+        Ok((self.apply_row_security(rel, &secured, is_locked)?, scope))
     }
 }
 
@@ -464,7 +465,7 @@ fn without_left(right: Box<Rel>, args: Vec<Expr>, left: &[ScopeColumn]) -> SqlRe
     if args.is_empty() {
         return Ok(right);
     }
-    Ok(Box::new(Rel::Apply { kind: JoinKind::Inner, left: Box::new(Rel::One), right, args, on: None }))
+    Ok(Box::new(Rel::Apply { kind: JoinKind::Inner, left: Box::new(Rel::SingleRow), right, args, on: None }))
 }
 
 /// Finds a USING column on one side of a join.
@@ -485,7 +486,7 @@ fn side_column(scope: &Scope, side: Range<usize>, name: &str, which: &str) -> Sq
 }
 
 /// Improves the "missing FROM-clause entry" error when the table exists but is not visible without LATERAL.
-fn not_from_here(error: SqlError, left: &Scope) -> SqlError {
+fn add_lateral_hint(error: SqlError, left: &Scope) -> SqlError {
     let is_missing =
         |c: &&ScopeColumn| error.message == format!("missing FROM-clause entry for table \"{}\"", c.table);
     if error.sqlstate != sqlstate::UNDEFINED_TABLE {
@@ -505,11 +506,11 @@ fn not_from_here(error: SqlError, left: &Scope) -> SqlError {
 }
 
 /// Whether a FROM item may reference the preceding items. Functions may do so even without LATERAL.
-fn may_look_left(item: &FromItem) -> bool {
+fn is_lateral(item: &FromItem) -> bool {
     match item {
         FromItem::Function { .. } => true,
         FromItem::Query { lateral, .. } => *lateral,
-        FromItem::Join { left, right, .. } => may_look_left(left) || may_look_left(right),
+        FromItem::Join { left, right, .. } => is_lateral(left) || is_lateral(right),
         FromItem::Table { .. } | FromItem::XmlTable(_) => false,
     }
 }
@@ -519,7 +520,7 @@ fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
     let asked = |function: &'static functions::Function| {
         let args = vec![Expr::Const(Datum::Oid(sequence.oid))];
         let types = vec![SqlType::OID];
-        Expr::Call(Box::new(Call { function, args, types, result: function.result, spread: false }))
+        Expr::Call(Box::new(Call { function, args, types, result: function.result, expands_variadic: false }))
     };
     let column = |(n, (name, ty)): (usize, (&str, SqlType))| ScopeColumn {
         table: shown.to_owned(),
@@ -532,10 +533,10 @@ fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
     let names = [("last_value", SqlType::INT8), ("log_cnt", SqlType::INT8), ("is_called", SqlType::BOOL)];
     let columns = names.into_iter().enumerate().map(column).collect();
     let row = vec![asked(&functions::LAST_VALUE), Expr::Const(Datum::Int8(0)), asked(&functions::IS_CALLED)];
-    (Rel::Project(Box::new(Rel::One), row), Scope { columns, ..Scope::default() })
+    (Rel::Project(Box::new(Rel::SingleRow), row), Scope { columns, ..Scope::default() })
 }
 
-pub(super) fn of_columns(columns: &[crate::Column], table: &str) -> Scope {
+pub(super) fn scope_from_columns(columns: &[crate::Column], table: &str) -> Scope {
     let columns = columns.iter().map(|c| ScopeColumn {
         table: table.to_owned(),
         name: c.name.clone(),
@@ -563,12 +564,12 @@ pub(super) fn renamed(
     table: &str,
     names: &[String],
 ) -> SqlResult<(Rel, Scope)> {
-    let mut live = scope.shown().into_iter();
+    let mut live = scope.star_columns().into_iter();
     for name in names {
         let Some(target) = live.next() else {
             let message = format!(
                 "table \"{table}\" has {} columns available but {} columns specified",
-                scope.shown().len(),
+                scope.star_columns().len(),
                 names.len()
             );
             return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message));

@@ -10,9 +10,9 @@ use sextant_parser::ast::{ExprKind, GroupBy, GroupingItem};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::rel::{JoinKind, Rel};
-use super::rows::Sets;
+use super::rows::SetReturningCalls;
 use super::select::Output;
-use super::{AggregateCall, Binder, Scope, ScopeColumn, Typed};
+use super::{AggregateCall, Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::{Call, Expr};
 use crate::functions;
 
@@ -120,8 +120,8 @@ impl Binder<'_> {
         };
         let mut places = Vec::with_capacity(exprs.len());
         for expr in exprs {
-            let Typed { expr, ty, .. } = self.group_key(expr, outputs, scope)?;
-            let ty = self.arranged(ty)?.told_apart();
+            let TypedExpr { expr, ty, .. } = self.group_key(expr, outputs, scope)?;
+            let ty = self.sort_key_type(ty)?.told_apart();
             let is_same = |(key, of): &(Expr, SqlType)| *key == expr && of.tells_apart_as(ty);
             places.push(keys.iter().position(is_same).unwrap_or_else(|| {
                 keys.push((expr, ty));
@@ -131,7 +131,7 @@ impl Binder<'_> {
         Ok(places)
     }
 
-    fn group_key(&mut self, expr: &ast::Expr, outputs: &[Output], scope: &Scope) -> SqlResult<Typed> {
+    fn group_key(&mut self, expr: &ast::Expr, outputs: &[Output], scope: &Scope) -> SqlResult<TypedExpr> {
         // In GROUP BY, an input column takes precedence over an output column of the same name.
         let bound = match self.expr(expr, scope) {
             Ok(typed) if !matches!(typed.expr, Expr::Const(_)) => typed,
@@ -146,7 +146,7 @@ impl Binder<'_> {
         if bound.expr.any(&mut |e| matches!(e, Expr::Window(_))) {
             return Err(self.no_window_here());
         }
-        self.known(bound)
+        self.unknown_to_text(bound)
     }
 
     /// Adds the aggregation to `rel`, and rewrites `exprs` to refer to its output.
@@ -155,7 +155,7 @@ impl Binder<'_> {
         rel: Rel,
         (mut grouping, calls): (Grouping, Vec<AggregateCall>),
         mut exprs: Vec<&mut Expr>,
-        sets: &mut Sets,
+        sets: &mut SetReturningCalls,
         scope: &Scope,
     ) -> SqlResult<Rel> {
         let mut looked_at = Vec::new();
@@ -163,14 +163,14 @@ impl Binder<'_> {
         self.add_dependent(&mut grouping, &looked_at, scope);
         // Set-returning functions in the grouping keys are evaluated before grouping.
         let width = rel.width();
-        let rel = sets.run_for(rel, grouping.keys.iter().map(|(key, _)| key));
-        grouping.keys.iter_mut().for_each(|(key, _)| sets.settle(key));
+        let rel = sets.project_calls_in(rel, grouping.keys.iter().map(|(key, _)| key));
+        grouping.keys.iter_mut().for_each(|(key, _)| sets.replace_with_columns(key));
         let mut scope = Cow::Borrowed(scope);
         for _ in width..rel.width() {
             scope.to_mut().columns.push(ScopeColumn::unnamed(SqlType::UNKNOWN));
         }
         for expr in &mut exprs {
-            sets.settle(expr);
+            sets.replace_with_columns(expr);
             grouping.regroup(expr, &scope)?;
         }
         for arg in sets.args_mut() {
@@ -209,22 +209,22 @@ impl Binder<'_> {
     }
 
     /// Binds `GROUPING(a, b)`.
-    pub(super) fn grouping_call(&mut self, args: &[ast::Expr], scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn grouping_call(&mut self, args: &[ast::Expr], scope: &Scope) -> SqlResult<TypedExpr> {
         if args.len() > ARGS_MAX {
             let message = format!("GROUPING must have fewer than {} arguments", ARGS_MAX + 1);
             return Err(SqlError::new(sqlstate::TOO_MANY_COLUMNS, message));
         }
-        let before = self.arguments_around();
+        let before = self.outer_argument_counts();
         let args = self.exprs(args, scope)?.into_iter().map(|typed| typed.expr).collect();
-        let args = match self.grouping_around(args, &before)? {
-            Ok(passed) => return Ok(Typed::new(passed, SqlType::INT4)),
+        let args = match self.assign_grouping_level(args, &before)? {
+            Ok(passed) => return Ok(TypedExpr::new(passed, SqlType::INT4)),
             Err(own) => own,
         };
         if self.aggregates.is_none() {
             let message = self.no_aggregate.replace("aggregate functions", "grouping operations");
             return Err(SqlError::new(sqlstate::GROUPING_ERROR, message));
         }
-        Ok(Typed::new(Expr::Grouping(args), SqlType::INT4))
+        Ok(TypedExpr::new(Expr::Grouping(args), SqlType::INT4))
     }
 }
 
@@ -237,7 +237,7 @@ fn check_sets(count: usize) -> SqlResult<()> {
 }
 
 /// Returns the error (42803) for a GROUPING argument that is not a grouping expression.
-pub(super) fn ungrouped() -> SqlError {
+pub(super) fn invalid_grouping_argument() -> SqlError {
     let message = "arguments to GROUPING must be grouping expressions of the associated query level";
     SqlError::new(sqlstate::GROUPING_ERROR, message)
 }
@@ -257,7 +257,7 @@ impl Grouping {
         }
         match expr {
             Expr::Aggregate(n) => *expr = Expr::Column(self.width() + *n),
-            Expr::Grouping(args) => *expr = self.missing_keys(args)?,
+            Expr::Grouping(args) => *expr = self.grouping_bitmask(args)?,
             Expr::SubPlan(plan) => {
                 return plan.args.iter_mut().try_for_each(|arg| {
                     self.regroup(arg, scope).map_err(|error| {
@@ -277,7 +277,7 @@ impl Grouping {
             }
             _ => {
                 let mut result = Ok(());
-                expr.each_part_mut(&mut |part| {
+                expr.for_each_child_mut(&mut |part| {
                     if result.is_ok() {
                         result = self.regroup(part, scope);
                     }
@@ -290,8 +290,10 @@ impl Grouping {
 
     /// Builds the result of GROUPING: a bit mask of the arguments that the row's grouping set omits. The last argument is the
     /// lowest bit.
-    fn missing_keys(&self, args: &[Expr]) -> SqlResult<Expr> {
-        let place = |arg: &Expr| self.keys.iter().position(|(key, _)| key == arg).ok_or_else(ungrouped);
+    fn grouping_bitmask(&self, args: &[Expr]) -> SqlResult<Expr> {
+        let place = |arg: &Expr| {
+            self.keys.iter().position(|(key, _)| key == arg).ok_or_else(invalid_grouping_argument)
+        };
         let places = args.iter().map(place).collect::<SqlResult<Vec<usize>>>()?;
         let bits = |set: &Vec<usize>| {
             Datum::Int4(places.iter().fold(0, |bits, n| bits << 1 | i32::from(!set.contains(n))))
@@ -307,7 +309,7 @@ impl Grouping {
             args: vec![of_sets, Expr::Column(self.keys.len())],
             types: vec![ty, SqlType::INT4],
             result: SqlType::INT4,
-            spread: false,
+            expands_variadic: false,
         })))
     }
 

@@ -2,27 +2,27 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ColumnInfo, Rights, TableInfo};
+use sextant_catalog::{ColumnInfo, PrivilegeSet, TableInfo};
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, PathStep, QueryBody};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::assign::{Sight, default_of_part};
+use super::assign::{DmlScope, partial_default_error};
 use super::conflict::OnConflict;
-use super::dml::{Given, Returning, refuse, undefined_in};
-use super::foreign::Referential;
-use super::partition::Leaves;
+use super::dml::{Returning, ValueOrDefault, reject_generated_always, undefined_column_in};
+use super::foreign::ForeignKeyGraph;
+use super::partition::LeafTables;
 use super::rel::Rel;
-use super::rows::Sets;
+use super::rows::SetReturningCalls;
 use super::set::{NO_SETS, is_bare};
-use super::uses::WayThrough;
-use super::view::{Target, Verb};
-use super::{Binder, Check, Guards, Scope, Typed};
+use super::uses::WritePath;
+use super::view::{DmlKind, DmlTarget};
+use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr};
 use crate::expr::Expr;
 
 /// The source rows of an INSERT. Each row has all of the table's columns, coerced to their types and with defaults filled in.
 #[derive(Debug)]
-pub enum Source {
+pub enum InsertSource {
     Values(Vec<Vec<Expr>>),
     Query(Rel),
 }
@@ -30,19 +30,19 @@ pub enum Source {
 #[derive(Debug)]
 pub struct BoundInsert {
     pub table: Arc<TableInfo>,
-    pub leaves: Leaves,
-    pub referential: Referential,
-    pub source: Source,
+    pub leaves: LeafTables,
+    pub referential: ForeignKeyGraph,
+    pub source: InsertSource,
     pub conflict: Option<OnConflict>,
     pub returning: Returning,
     /// The WITH CHECK OPTION conditions of the views that the statement writes through.
-    pub view_checks: Vec<Check>,
-    pub guards: Guards,
+    pub view_checks: Vec<BoundCheck>,
+    pub guards: RowSecurityChecks,
 }
 
 /// The target column list of an INSERT.
-pub(super) struct Into<'a> {
-    target: &'a Target,
+pub(super) struct InsertColumns<'a> {
+    target: &'a DmlTarget,
     /// Each column's position in the target's scope, with the path to the assigned element or field.
     columns: Vec<(usize, &'a [PathStep])>,
     /// Whether the statement has an explicit column list.
@@ -53,14 +53,14 @@ pub(super) struct Into<'a> {
     pub(super) defaults: Vec<Expr>,
 }
 
-impl<'a> Into<'a> {
+impl<'a> InsertColumns<'a> {
     pub(super) fn new(
         binder: &mut Binder<'_>,
-        target: &'a Target,
+        target: &'a DmlTarget,
         columns: &'a [ast::ColumnTarget],
         overriding_system: Option<bool>,
-    ) -> SqlResult<Into<'a>> {
-        let mut defaults = binder.unused(|binder| binder.defaults(&target.table))?;
+    ) -> SqlResult<InsertColumns<'a>> {
+        let mut defaults = binder.without_recording_calls(|binder| binder.defaults(&target.table))?;
         for (n, value) in target.defaults() {
             // A view's column default counts as an explicit value, which a generated column does not accept.
             if target.table.columns[*n].generated {
@@ -68,7 +68,7 @@ impl<'a> Into<'a> {
             }
             defaults[*n] = value.clone();
         }
-        Ok(Into {
+        Ok(InsertColumns {
             columns: binder.insert_columns(target, columns)?,
             named: !columns.is_empty(),
             overriding_system,
@@ -83,12 +83,12 @@ impl<'a> Into<'a> {
         binder: &mut Binder<'_>,
         row: &mut [Expr],
         at: usize,
-        typed: Typed,
-        sight: &Sight,
+        typed: TypedExpr,
+        sight: &DmlScope,
     ) -> SqlResult<()> {
         let (place, path) = self.columns[at];
         let n = self.target.column(place)?;
-        binder.use_written(&self.target.way, place, Rights::INSERT);
+        binder.use_written(&self.target.write_path, place, PrivilegeSet::INSERT);
         let column = &self.target.table.columns[n];
         if column.identity.is_some() && self.overriding_system == Some(false) {
             return Ok(());
@@ -102,10 +102,10 @@ impl<'a> Into<'a> {
         }
         let is_first = self.columns[..at].iter().all(|(other, _)| *other != place);
         let base = if is_first { Expr::Const(Datum::Null) } else { row[n].clone() };
-        let base = Typed::new(base, column.ty);
-        let whole = binder.with_part(base, path, typed, &column.name, Some((self.target, sight)))?;
-        let whole = Typed::new(whole, column.ty);
-        row[n] = binder.value_of_declared(whole, column.declared.as_deref())?.expr;
+        let base = TypedExpr::new(base, column.ty);
+        let whole = binder.assign_at_path(base, path, typed, &column.name, Some((self.target, sight)))?;
+        let whole = TypedExpr::new(whole, column.ty);
+        row[n] = binder.coerce_to_domain(whole, column.declared.as_deref())?.expr;
         Ok(())
     }
 
@@ -114,7 +114,7 @@ impl<'a> Into<'a> {
         &self,
         binder: &mut Binder<'_>,
         values: &[ast::Expr],
-        sight: &Sight,
+        sight: &DmlScope,
     ) -> SqlResult<Vec<Expr>> {
         let given = binder.all_given(values, &sight.scope)?;
         self.row_of(binder, (values, given), sight)
@@ -124,25 +124,25 @@ impl<'a> Into<'a> {
     fn row_of(
         &self,
         binder: &mut Binder<'_>,
-        (values, given): (&[ast::Expr], Vec<Given>),
-        sight: &Sight,
+        (values, given): (&[ast::Expr], Vec<ValueOrDefault>),
+        sight: &DmlScope,
     ) -> SqlResult<Vec<Expr>> {
         let at = values.get(self.columns.len()).map(ast::Expr::leftmost);
-        self.check_width(given.len()).map_err(|error| binder.placed(error, at))?;
+        self.check_width(given.len()).map_err(|error| binder.with_position(error, at))?;
         let mut row = self.defaults.clone();
         for (at, value) in given.into_iter().enumerate() {
             match value {
-                Given::Value(typed) => {
-                    let expr = sight.place(self.target, typed.expr);
-                    self.set(binder, &mut row, at, Typed { expr, ..typed }, sight)?;
+                ValueOrDefault::Value(typed) => {
+                    let expr = sight.to_runtime_row(self.target, typed.expr);
+                    self.set(binder, &mut row, at, TypedExpr { expr, ..typed }, sight)?;
                 }
                 // Even for DEFAULT, a view column must map to a table column.
-                Given::Default => match self.columns[at] {
+                ValueOrDefault::Default => match self.columns[at] {
                     (place, []) => {
                         self.target.column(place)?;
-                        binder.use_written(&self.target.way, place, Rights::INSERT);
+                        binder.use_written(&self.target.write_path, place, PrivilegeSet::INSERT);
                     }
-                    (_, [step, ..]) => return Err(default_of_part(step)),
+                    (_, [step, ..]) => return Err(partial_default_error(step)),
                 },
             }
         }
@@ -178,37 +178,38 @@ impl<'a> Into<'a> {
 
 impl Binder<'_> {
     pub fn insert(&mut self, insert: &ast::Insert) -> SqlResult<BoundInsert> {
-        self.with(insert.with.as_ref(), |binder| binder.insert_behind_with(insert))
+        self.with(insert.with.as_ref(), |binder| binder.insert_body(insert))
     }
 
-    fn insert_behind_with(&mut self, insert: &ast::Insert) -> SqlResult<BoundInsert> {
-        let mut target = self.target(&insert.table, insert.alias.as_deref(), Verb::Insert)?;
+    fn insert_body(&mut self, insert: &ast::Insert) -> SqlResult<BoundInsert> {
+        let mut target = self.target(&insert.table, insert.alias.as_deref(), DmlKind::Insert)?;
         let view_checks = target.view_checks();
-        let into = Into::new(self, &target, &insert.columns, insert.overriding_system)?;
+        let into = InsertColumns::new(self, &target, &insert.columns, insert.overriding_system)?;
         let source = match &insert.source {
             None => {
                 into.defaults.iter().for_each(|value| self.use_calls(value));
-                Source::Values(vec![into.defaults.clone()])
+                InsertSource::Values(vec![into.defaults.clone()])
             }
             Some(query) => self.insert_source(query, &into)?,
         };
         let conflict = insert.on_conflict.as_ref().map(|conflict| self.on_conflict(conflict, &target));
         let conflict = conflict.transpose()?;
         self.sees_inserted = true;
-        let returning = self.returning(&insert.returning, &target, &Sight::of(&target));
+        let returning = self.returning(&insert.returning, &target, &DmlScope::for_target(&target));
         self.sees_inserted = false;
         let returning = returning?;
         let table = target.table.clone();
         let updates = conflict.as_ref().is_some_and(|conflict| conflict.update.is_some());
-        let guards =
-            self.with_rights_of(target.whose, |binder| binder.guard_insert(&table, &target.way, updates))?;
+        let guards = self.with_privileges_of(target.whose, |binder| {
+            binder.insert_policy_checks(&table, &target.write_path, updates)
+        })?;
         let leaves = self.leaves(&table, target.parts.clone())?;
-        let referential = self.referential(&table, target.parts.as_deref())?;
+        let referential = self.foreign_key_graph(&table, target.parts.as_deref())?;
         Ok(BoundInsert { table, leaves, referential, source, conflict, returning, view_checks, guards })
     }
 
-    fn insert_source(&mut self, query: &ast::Query, into: &Into<'_>) -> SqlResult<Source> {
-        let nothing = Sight { scope: Scope::default(), behind: Vec::new() };
+    fn insert_source(&mut self, query: &ast::Query, into: &InsertColumns<'_>) -> SqlResult<InsertSource> {
+        let nothing = DmlScope { scope: Scope::default(), extra_columns: Vec::new() };
         if let (QueryBody::Values(rows), true) = (&query.body, is_bare(query)) {
             if let [values] = &rows[..] {
                 return self.insert_one(values, into, &nothing);
@@ -217,46 +218,51 @@ impl Binder<'_> {
             let rows = rows.iter().map(|values| {
                 let given = self.without_sets(NO_SETS, |binder| binder.all_given(values, &nothing.scope))?;
                 if *width.get_or_insert(given.len()) != given.len() {
-                    return Err(self.uneven(values));
+                    return Err(self.values_length_error(values));
                 }
                 into.row_of(self, (values, given), &nothing)
             });
-            return Ok(Source::Values(rows.collect::<SqlResult<_>>()?));
+            return Ok(InsertSource::Values(rows.collect::<SqlResult<_>>()?));
         }
-        let bound = self.open_query(query)?;
+        let bound = self.query_with_unknowns(query)?;
         into.check_width(bound.columns.len())?;
         let mut row = into.defaults.clone();
         for (n, given) in bound.columns.iter().enumerate() {
             // Untyped literals and parameters take the type of the target column.
             let value = match open_output(&bound.rel, n) {
-                Some(literal) if given.ty.oid == oids::UNKNOWN => Typed::new(literal.clone(), given.ty),
-                _ if given.ty.oid == oids::UNKNOWN => Typed::new(Expr::Column(n), SqlType::TEXT),
-                _ => Typed::new(Expr::Column(n), given.ty),
+                Some(literal) if given.ty.oid == oids::UNKNOWN => TypedExpr::new(literal.clone(), given.ty),
+                _ if given.ty.oid == oids::UNKNOWN => TypedExpr::new(Expr::Column(n), SqlType::TEXT),
+                _ => TypedExpr::new(Expr::Column(n), given.ty),
             };
             into.set(self, &mut row, n, value, &nothing)?;
         }
         row.iter().for_each(|value| self.use_calls(value));
-        Ok(Source::Query(Rel::Project(Box::new(bound.rel), row)))
+        Ok(InsertSource::Query(Rel::Project(Box::new(bound.rel), row)))
     }
 
     /// Binds single-row VALUES, which acts as a select list and so may contain set-returning functions.
-    fn insert_one(&mut self, values: &[ast::Expr], into: &Into<'_>, sight: &Sight) -> SqlResult<Source> {
+    fn insert_one(
+        &mut self,
+        values: &[ast::Expr],
+        into: &InsertColumns<'_>,
+        sight: &DmlScope,
+    ) -> SqlResult<InsertSource> {
         let outer = self.sets.replace(Vec::new());
         let row = into.row(self, values, sight);
-        let mut sets = Sets::new(std::mem::replace(&mut self.sets, outer).unwrap_or_default());
+        let mut sets = SetReturningCalls::new(std::mem::replace(&mut self.sets, outer).unwrap_or_default());
         let mut row = row?;
         if sets.is_empty() {
-            return Ok(Source::Values(vec![row]));
+            return Ok(InsertSource::Values(vec![row]));
         }
-        let rel = sets.run_all(Rel::One);
-        row.iter_mut().for_each(|value| sets.settle(value));
-        Ok(Source::Query(Rel::Project(Box::new(rel), row)))
+        let rel = sets.project_all_calls(Rel::SingleRow);
+        row.iter_mut().for_each(|value| sets.replace_with_columns(value));
+        Ok(InsertSource::Query(Rel::Project(Box::new(rel), row)))
     }
 
     /// Resolves the column list of an INSERT to positions in the target's scope. An empty list means all columns.
     fn insert_columns<'a>(
         &self,
-        target: &Target,
+        target: &DmlTarget,
         named: &'a [ast::ColumnTarget],
     ) -> SqlResult<Vec<(usize, &'a [PathStep])>> {
         // Assigning several elements or fields of one column does not count as a duplicate.
@@ -268,12 +274,13 @@ impl Binder<'_> {
         let names: Vec<&str> = once.iter().map(|n| named[*n].name.as_str()).collect();
         let live = target.scope.columns.iter().enumerate().filter(|(_, c)| !c.merged).map(|(n, _)| n);
         let chosen = chosen(live, |name| target.find(name), &target.name, &names);
-        let chosen = chosen.map_err(|(n, error)| self.placed(error, named[once[n]].at))?;
+        let chosen = chosen.map_err(|(n, error)| self.with_position(error, named[once[n]].at))?;
         if named.is_empty() {
             return Ok(chosen.into_iter().map(|n| (n, &[][..])).collect());
         }
         let place = |column: &'a ast::ColumnTarget| {
-            let found = target.find(&column.name).ok_or_else(|| undefined_in(&column.name, &target.name))?;
+            let found =
+                target.find(&column.name).ok_or_else(|| undefined_column_in(&column.name, &target.name))?;
             Ok((found, &column.path[..]))
         };
         named.iter().map(place).collect()
@@ -285,9 +292,9 @@ impl Binder<'_> {
     }
 
     /// Binds the defaults of the columns that COPY FROM omits, and requires the INSERT privilege on the `given` columns.
-    pub fn defaults_beside(&mut self, table: &TableInfo, given: &[usize]) -> SqlResult<Vec<(usize, Expr)>> {
-        let way = WayThrough(vec![(self.use_relation(table.oid, Rights::INSERT), None)]);
-        given.iter().for_each(|n| self.use_written(&way, *n, Rights::INSERT));
+    pub fn copy_defaults(&mut self, table: &TableInfo, given: &[usize]) -> SqlResult<Vec<(usize, Expr)>> {
+        let way = WritePath(vec![(self.use_relation(table.oid, PrivilegeSet::INSERT), None)]);
+        given.iter().for_each(|n| self.use_written(&way, *n, PrivilegeSet::INSERT));
         let others = table.columns.iter().enumerate().filter(|(n, _)| !given.contains(n));
         others.map(|(n, column)| Ok((n, self.default_of(column)?))).collect()
     }
@@ -305,15 +312,16 @@ impl Binder<'_> {
                     binder.expr(&sextant_catalog::stored_expr::expression(text)?, &Scope::default())?
                 }
                 // NULL is coerced too, because a domain may reject it.
-                None => Typed::new(Expr::Const(Datum::Null), column.ty),
+                None => TypedExpr::new(Expr::Const(Datum::Null), column.ty),
             };
             binder.assign(typed, column)
         };
         // An identity column needs no privileges on its sequence.
-        let expr = self.unused(|binder| binder.stored(bind)).map_err(|error| match text {
-            Some(_) => error.within(format!("default value of column \"{}\"", column.name)),
-            None => error,
-        })?;
+        let expr =
+            self.without_recording_calls(|binder| binder.bind_stored(bind)).map_err(|error| match text {
+                Some(_) => error.within(format!("default value of column \"{}\"", column.name)),
+                None => error,
+            })?;
         self.use_calls(&expr);
         Ok(expr)
     }
@@ -323,25 +331,25 @@ impl Binder<'_> {
         let subqueries = self.subqueries.len();
         self.no_aggregate = "aggregate functions are not allowed in DEFAULT expressions";
         let typed = self.expr(value, &Scope::default())?;
-        self.refuse_outside(subqueries, &typed.expr, "DEFAULT expression")?;
+        self.reject_subqueries_and_params(subqueries, &typed.expr, "DEFAULT expression")?;
         self.assign(typed, column)
     }
 
     /// Binds a value that may be the keyword DEFAULT.
-    pub(super) fn given(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Given> {
+    pub(super) fn value_or_default(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<ValueOrDefault> {
         match expr.kind {
-            ExprKind::Default => Ok(Given::Default),
-            _ => self.expr(expr, scope).map(Given::Value),
+            ExprKind::Default => Ok(ValueOrDefault::Default),
+            _ => self.expr(expr, scope).map(ValueOrDefault::Value),
         }
     }
 
     /// Binds a list of values that may include DEFAULT, expanding `row.*`.
-    fn all_given(&mut self, values: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Given>> {
+    fn all_given(&mut self, values: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<ValueOrDefault>> {
         let mut all = Vec::with_capacity(values.len());
         for value in values {
-            match self.starred(value, scope)? {
-                Some(fields) => all.extend(fields.into_iter().map(Given::Value)),
-                None => all.push(self.given(value, scope)?),
+            match self.expand_star(value, scope)? {
+                Some(fields) => all.extend(fields.into_iter().map(ValueOrDefault::Value)),
+                None => all.push(self.value_or_default(value, scope)?),
             }
         }
         Ok(all)
@@ -367,7 +375,7 @@ fn chosen(
     }
     let mut found: Vec<usize> = Vec::with_capacity(named.len());
     for (place, name) in named.iter().enumerate() {
-        let n = find(name).ok_or_else(|| (place, undefined_in(name, relation)))?;
+        let n = find(name).ok_or_else(|| (place, undefined_column_in(name, relation)))?;
         if found.contains(&n) {
             let message = format!("column \"{name}\" specified more than once");
             return Err((place, SqlError::new(sqlstate::DUPLICATE_COLUMN, message)));
@@ -392,7 +400,9 @@ fn open_output(rel: &Rel, n: usize) -> Option<&Expr> {
 
 /// Rejects an inserted value for a generated column or a GENERATED ALWAYS identity column.
 fn refuse_generated(column: &ColumnInfo) -> SqlResult<()> {
-    let refused = refuse(column, |name| format!("cannot insert a non-DEFAULT value into column \"{name}\""));
+    let refused = reject_generated_always(column, |name| {
+        format!("cannot insert a non-DEFAULT value into column \"{name}\"")
+    });
     refused.map_err(|error| match column.identity {
         Some(_) => error.hint("Use OVERRIDING SYSTEM VALUE to override."),
         None => error,

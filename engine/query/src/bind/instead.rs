@@ -2,26 +2,28 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ColumnInfo, Events, Firing, Relation, Rights, ViewInfo, stored_expr};
+use sextant_catalog::{
+    ColumnInfo, PrivilegeSet, Relation, TriggerEventSet, TriggerFiringTime, ViewInfo, stored_expr,
+};
 use sextant_parser::ast;
 use sextant_parser::ast::{Assignment, ExprKind, FromItem, Literal, QueryBody};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult};
 
-use super::dml::{Returning, undefined_in};
+use super::dml::{Returning, undefined_column_in};
 use super::from::joined;
 use super::locking::Locks;
 use super::rel::Rel;
 use super::select::returning_columns;
-use super::uses::WayThrough;
-use super::{Binder, BoundQuery, Scope, Triggers, Typed};
+use super::uses::WritePath;
+use super::{Binder, BoundQuery, Scope, Triggers, TypedExpr};
 use crate::expr::Expr;
 
 /// A bound statement that INSTEAD OF triggers carry out.
 #[derive(Debug)]
-pub struct BoundInstead {
+pub struct BoundInsteadOf {
     pub triggers: Arc<Triggers>,
-    pub event: Events,
+    pub event: TriggerEventSet,
     /// Produces the old row and then the new row, each only if the event has one, followed by any joined columns.
     pub rel: Rel,
     /// RETURNING, over the row that the triggers returned and any joined columns.
@@ -29,37 +31,42 @@ pub struct BoundInstead {
 }
 
 /// A view with INSTEAD OF triggers, those triggers, and the statement's privilege requirements on the view.
-type Triggered = (Arc<ViewInfo>, Arc<Triggers>, WayThrough);
+type Triggered = (Arc<ViewInfo>, Arc<Triggers>, WritePath);
 
 impl Binder<'_> {
     /// Returns the named view and its triggers, if the view has an INSTEAD OF trigger for `event`.
-    fn made_by_triggers(&mut self, name: &ast::ObjectName, event: Events) -> SqlResult<Option<Triggered>> {
+    fn instead_of_target(
+        &mut self,
+        name: &ast::ObjectName,
+        event: TriggerEventSet,
+    ) -> SqlResult<Option<Triggered>> {
         if !self.view.has_triggers() {
             return Ok(None);
         }
         let Some(Relation::View(view)) = self.find(name)? else { return Ok(None) };
         let Some(triggers) = self.triggers_of_view(&view)? else { return Ok(None) };
-        if triggers.firing(Firing::Instead, true, event, None).next().is_none() {
+        if triggers.firing(TriggerFiringTime::Instead, true, event, None).next().is_none() {
             return Ok(None);
         }
         self.tables.push((view.oid, TableLock::RowExclusive));
         let needs = match event {
-            Events::INSERT => Rights::INSERT,
-            Events::UPDATE => Rights::UPDATE,
-            _ => Rights::DELETE,
+            TriggerEventSet::INSERT => PrivilegeSet::INSERT,
+            TriggerEventSet::UPDATE => PrivilegeSet::UPDATE,
+            _ => PrivilegeSet::DELETE,
         };
-        let way = WayThrough(vec![(self.use_relation(view.oid, needs), None)]);
+        let way = WritePath(vec![(self.use_relation(view.oid, needs), None)]);
         Ok(Some((view, triggers, way)))
     }
 
     /// Binds an INSERT into a view with an INSTEAD OF trigger. Returns `None` for any other target.
-    pub fn insert_instead(&mut self, insert: &ast::Insert) -> SqlResult<Option<BoundInstead>> {
-        let Some((view, triggers, way)) = self.made_by_triggers(&insert.table, Events::INSERT)? else {
+    pub fn insert_instead(&mut self, insert: &ast::Insert) -> SqlResult<Option<BoundInsteadOf>> {
+        let Some((view, triggers, way)) = self.instead_of_target(&insert.table, TriggerEventSet::INSERT)?
+        else {
             return Ok(None);
         };
         self.with(insert.with.as_ref(), |binder| {
             let defaults = view.columns.iter().map(|column| binder.default_of(column));
-            let (mut row, mut rel) = (defaults.collect::<SqlResult<Vec<Expr>>>()?, Rel::One);
+            let (mut row, mut rel) = (defaults.collect::<SqlResult<Vec<Expr>>>()?, Rel::SingleRow);
             if let Some(source) = &insert.source {
                 let places: Vec<usize> = match insert.columns.is_empty() {
                     true => (0..view.columns.len()).collect(),
@@ -77,21 +84,23 @@ impl Binder<'_> {
                     return Err(SqlError::syntax("INSERT has more target columns than expressions"));
                 }
                 for (n, (column, place)) in bound.columns.iter().zip(places).enumerate() {
-                    binder.use_written(&way, place, Rights::INSERT);
-                    let given = Typed::new(Expr::Column(n), column.ty);
-                    row[place] = binder.as_variable(given, view.columns[place].ty)?;
+                    binder.use_written(&way, place, PrivilegeSet::INSERT);
+                    let given = TypedExpr::new(Expr::Column(n), column.ty);
+                    row[place] = binder.coerce_for_variable(given, view.columns[place].ty)?;
                 }
                 rel = bound.rel;
             }
             let rel = Rel::Project(Box::new(rel), row);
             let returning = binder.returning_row(&insert.returning, &view, insert.alias.as_deref(), &[])?;
-            Ok(Some(BoundInstead { triggers, event: Events::INSERT, rel, returning }))
+            Ok(Some(BoundInsteadOf { triggers, event: TriggerEventSet::INSERT, rel, returning }))
         })
     }
 
     /// Binds an UPDATE of a view with an INSTEAD OF trigger. Returns `None` for any other target.
-    pub fn update_instead(&mut self, update: &ast::Update) -> SqlResult<Option<BoundInstead>> {
-        let Some((view, triggers, way)) = self.made_by_triggers(&update.table.name, Events::UPDATE)? else {
+    pub fn update_instead(&mut self, update: &ast::Update) -> SqlResult<Option<BoundInsteadOf>> {
+        let Some((view, triggers, way)) =
+            self.instead_of_target(&update.table.name, TriggerEventSet::UPDATE)?
+        else {
             return Ok(None);
         };
         let alias = update.alias.as_ref().map_or(&view.name, |alias| &alias.name).clone();
@@ -111,13 +120,13 @@ impl Binder<'_> {
                     return Err(SqlError::unsupported("SET of a part of a view's column"));
                 }
                 let place = place(&view, &column.name)?;
-                self.use_written(&way, place, Rights::UPDATE);
+                self.use_written(&way, place, PrivilegeSet::UPDATE);
                 values[place] = Some(value);
             }
         }
         let own = |n: usize| {
             let kind = ExprKind::Column(vec![alias.clone(), view.columns[n].name.clone()]);
-            ast::Expr { kind, at: ast::At(0) }
+            ast::Expr { kind, at: ast::SourcePosition(0) }
         };
         let values = values.into_iter().enumerate().map(|(n, value)| match value {
             Some(value) if matches!(value.kind, ExprKind::Default) => {
@@ -127,38 +136,40 @@ impl Binder<'_> {
         });
         let values: Vec<ast::Expr> = values.collect();
         let table = (&update.table, update.alias.as_ref());
-        let query = rows_meant(table, &alias, values, &update.from, update.filter.as_ref());
+        let query = affected_rows_query(table, &alias, values, &update.from, update.filter.as_ref());
         self.with(update.with.as_ref(), |binder| {
             let bound = binder.query(&query)?;
             let (width, mut row) = (view.columns.len(), Vec::new());
             row.extend((0..width).map(Expr::Column));
             for (n, column) in view.columns.iter().enumerate() {
-                let given = Typed::new(Expr::Column(width + n), bound.columns[width + n].ty);
-                row.push(binder.as_variable(given, column.ty)?);
+                let given = TypedExpr::new(Expr::Column(width + n), bound.columns[width + n].ty);
+                row.push(binder.coerce_for_variable(given, column.ty)?);
             }
             // The trailing `*` repeats the view's own columns, so skip them.
             row.extend((3 * width..bound.columns.len()).map(Expr::Column));
             let rel = Rel::Project(Box::new(bound.rel), row);
             let returning = binder.returning_row(&update.returning, &view, Some(&alias), &update.from)?;
-            Ok(Some(BoundInstead { triggers, event: Events::UPDATE, rel, returning }))
+            Ok(Some(BoundInsteadOf { triggers, event: TriggerEventSet::UPDATE, rel, returning }))
         })
     }
 
     /// Binds a DELETE from a view with an INSTEAD OF trigger. Returns `None` for any other target.
-    pub fn delete_instead(&mut self, delete: &ast::Delete) -> SqlResult<Option<BoundInstead>> {
-        let Some((view, triggers, _)) = self.made_by_triggers(&delete.table.name, Events::DELETE)? else {
+    pub fn delete_instead(&mut self, delete: &ast::Delete) -> SqlResult<Option<BoundInsteadOf>> {
+        let Some((view, triggers, _)) =
+            self.instead_of_target(&delete.table.name, TriggerEventSet::DELETE)?
+        else {
             return Ok(None);
         };
         let alias = delete.alias.as_ref().map_or(&view.name, |alias| &alias.name).clone();
         let table = (&delete.table, delete.alias.as_ref());
-        let query = rows_meant(table, &alias, Vec::new(), &delete.using, delete.filter.as_ref());
+        let query = affected_rows_query(table, &alias, Vec::new(), &delete.using, delete.filter.as_ref());
         self.with(delete.with.as_ref(), |binder| {
             let bound = binder.query(&query)?;
             let width = view.columns.len();
             let row = (0..width).chain(2 * width..bound.columns.len()).map(Expr::Column);
             let rel = Rel::Project(Box::new(bound.rel), row.collect());
             let returning = binder.returning_row(&delete.returning, &view, Some(&alias), &delete.using)?;
-            Ok(Some(BoundInstead { triggers, event: Events::DELETE, rel, returning }))
+            Ok(Some(BoundInsteadOf { triggers, event: TriggerEventSet::DELETE, rel, returning }))
         })
     }
 
@@ -185,7 +196,7 @@ impl Binder<'_> {
 
 fn place(view: &ViewInfo, name: &str) -> SqlResult<usize> {
     let is_it = |column: &ColumnInfo| column.name == name && !column.dropped;
-    view.columns.iter().position(is_it).ok_or_else(|| undefined_in(name, &view.name))
+    view.columns.iter().position(is_it).ok_or_else(|| undefined_column_in(name, &view.name))
 }
 
 /// Replaces each DEFAULT in a VALUES list with the view column's default.
@@ -204,16 +215,16 @@ fn with_defaults(source: &ast::Query, view: &ViewInfo, places: &[usize]) -> SqlR
 }
 
 /// Builds `SELECT alias.*, values FROM table, others WHERE condition`.
-fn rows_meant(
+fn affected_rows_query(
     (relation, alias): (&ast::RelationName, Option<&ast::Alias>),
     shown: &str,
     values: Vec<ast::Expr>,
     others: &[FromItem],
     condition: Option<&ast::Expr>,
 ) -> ast::Query {
-    let all = ast::Expr { kind: ExprKind::Star(vec![shown.to_owned()]), at: ast::At(0) };
+    let all = ast::Expr { kind: ExprKind::Star(vec![shown.to_owned()]), at: ast::SourcePosition(0) };
     // RETURNING may use the columns of the other relations.
-    let beside = ast::Expr { kind: ExprKind::Star(Vec::new()), at: ast::At(0) };
+    let beside = ast::Expr { kind: ExprKind::Star(Vec::new()), at: ast::SourcePosition(0) };
     let beside = (!others.is_empty()).then_some(beside);
     let targets = std::iter::once(all).chain(values).chain(beside);
     let targets = targets.map(|value| ast::Target { value, alias: None });
@@ -231,6 +242,6 @@ fn rows_meant(
         limit: None,
         offset: None,
         locking: Vec::new(),
-        at: ast::At(0),
+        at: ast::SourcePosition(0),
     }
 }

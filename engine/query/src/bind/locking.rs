@@ -11,7 +11,7 @@ use sextant_parser::ast::{LockStrength, LockingClause};
 use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::{RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::rel::{LockMark, Marked, Rel, RowLocking};
+use super::rel::{LockMark, LockMarkKind, Rel, RowLocking};
 use super::{Binder, Scope, ScopeColumn};
 use crate::expr::Expr;
 
@@ -64,27 +64,27 @@ impl<'a> Locks<'a> {
     }
 
     /// Also requests row IDs for a cursor.
-    pub(super) fn with_places(self) -> Locks<'a> {
+    pub(super) fn with_cursor_row_ids(self) -> Locks<'a> {
         Locks { places: true, ..self }
     }
 
     /// Also requests row IDs if the statement may reference system columns.
-    pub(super) fn naming_places(&self, named: bool) -> Locks<'a> {
+    pub(super) fn with_system_columns(&self, named: bool) -> Locks<'a> {
         Locks { named, ..*self }
     }
 
     /// Whether the query's output includes row IDs.
-    pub(super) fn gives_places(&self) -> bool {
+    pub(super) fn outputs_row_ids(&self) -> bool {
         self.above || self.places
     }
 
     /// Whether neither row locks nor a cursor's row IDs are requested.
-    pub(super) fn is_nothing(&self) -> bool {
+    pub(super) fn requests_nothing(&self) -> bool {
         self.clauses.is_empty() && !self.places
     }
 
     /// Whether a cursor needs the row IDs.
-    pub(super) fn wants_places(&self) -> bool {
+    pub(super) fn needs_cursor_row_ids(&self) -> bool {
         self.places
     }
 
@@ -99,7 +99,7 @@ impl<'a> Locks<'a> {
 
     /// Returns the lock mode for the table with this alias. Among several clauses the strongest lock wins, and NOWAIT overrides
     /// SKIP LOCKED.
-    pub(super) fn of(&self, alias: &str) -> Option<RowLocking> {
+    pub(super) fn lock_for(&self, alias: &str) -> Option<RowLocking> {
         let names = |clause: &&LockingClause| {
             clause.of.is_empty() || clause.of.iter().any(|name| name.name() == alias)
         };
@@ -118,7 +118,7 @@ impl<'a> Locks<'a> {
 
     /// Returns a clause that applies the locking of the subquery `alias` to all tables in that subquery.
     pub(super) fn clause_for(&self, alias: &str) -> Option<LockingClause> {
-        let RowLocking { lock, wait, skip_locked } = self.of(alias)?;
+        let RowLocking { lock, wait, skip_locked } = self.lock_for(alias)?;
         let strength = match lock {
             RowLock::KeyShare => LockStrength::KeyShare,
             RowLock::Share => LockStrength::Share,
@@ -130,7 +130,7 @@ impl<'a> Locks<'a> {
             LockWait::NoWait => ast::LockWait::Error,
             LockWait::Block => ast::LockWait::Block,
         };
-        Some(LockingClause { strength, of: Vec::new(), wait, at: ast::At(0) })
+        Some(LockingClause { strength, of: Vec::new(), wait, at: ast::SourcePosition(0) })
     }
 
     /// Builds the scan and the scope of a table in FROM, with locking and row IDs as required.
@@ -140,17 +140,17 @@ impl<'a> Locks<'a> {
         if with_id {
             scope.columns.push(id_column(&table, &alias));
         }
-        let locking = self.here(&alias);
+        let locking = self.scan_lock(&alias);
         (Rel::Table { table, alias, locking, with_id }, scope)
     }
 
     /// Returns the lock to take during the scan, or `None` if rows are locked later or not at all.
-    pub(super) fn here(&self, alias: &str) -> Option<RowLocking> {
-        if self.above { None } else { self.of(alias) }
+    pub(super) fn scan_lock(&self, alias: &str) -> Option<RowLocking> {
+        if self.above { None } else { self.lock_for(alias) }
     }
 
     /// Whether rows of a partitioned or inherited table carry their row ID and table OID.
-    pub(super) fn marks_parts(&self) -> bool {
+    pub(super) fn needs_table_oids(&self) -> bool {
         self.above || self.named
     }
 
@@ -171,7 +171,7 @@ impl<'a> Locks<'a> {
     }
 
     /// Adds a whole-row copy to a relation that cannot be locked, for rechecking the join after a locked row has changed.
-    pub(super) fn copied(&self, (rel, mut scope): (Rel, Scope), alias: &str) -> (Rel, Scope) {
+    pub(super) fn with_row_copy(&self, (rel, mut scope): (Rel, Scope), alias: &str) -> (Rel, Scope) {
         if !self.above {
             return (rel, scope);
         }
@@ -187,12 +187,12 @@ impl<'a> Locks<'a> {
             attnum: 0,
             merged: true,
         });
-        (Rel::Copied(Box::new(rel), alias.to_owned()), scope)
+        (Rel::RowCopy(Box::new(rel), alias.to_owned()), scope)
     }
 
     /// Rejects locking on the nullable side of an outer join.
     pub(super) fn refuse_nullable(&self, side: &[ScopeColumn]) -> SqlResult<()> {
-        if !self.is_empty() && side.iter().any(|c| c.name == ID_COLUMN && self.of(&c.table).is_some()) {
+        if !self.is_empty() && side.iter().any(|c| c.name == ID_COLUMN && self.lock_for(&c.table).is_some()) {
             let what = self.spelled();
             return Err(refused(format!("{what} cannot be applied to the nullable side of an outer join")));
         }
@@ -281,14 +281,14 @@ impl Binder<'_> {
             let own = self.view.table(id.table_oid).cloned().ok_or_else(missing)?;
             let (tables, table) = match scope.hidden(Some(&id.table), is_table) {
                 Some(column) => {
-                    let parts = self.view.spread(&own).into_iter().flat_map(|parts| parts.leaves());
+                    let parts = self.view.expand_hierarchy(&own).into_iter().flat_map(|parts| parts.leaves());
                     let place = at + ids.len() + behind.len();
                     behind.push(column);
                     (parts.map(|(part, _)| (part.oid, part)).collect(), Some(place))
                 }
                 None => (BTreeMap::from([(0, own)]), None),
             };
-            let of = Marked::Rows { tables, table, locking: locks.of(&id.table) };
+            let of = LockMarkKind::Rows { tables, table, locking: locks.lock_for(&id.table) };
             marks.push(LockMark { alias: id.table.clone(), column: at + n, of });
         }
         if marks.is_empty() {
@@ -296,7 +296,7 @@ impl Binder<'_> {
         }
         for (n, column) in scope.columns.iter().enumerate().filter(|(_, column)| column.name == COPY_COLUMN) {
             let place = at + ids.len() + behind.len();
-            marks.push(LockMark { alias: column.table.clone(), column: place, of: Marked::Copy });
+            marks.push(LockMark { alias: column.table.clone(), column: place, of: LockMarkKind::Copy });
             behind.push(n);
         }
         Ok((marks, behind))

@@ -3,20 +3,20 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{RoutineInfo, Steps, stored_expr};
+use sextant_catalog::{AggregateFunctions, RoutineInfo, stored_expr};
 use sextant_parser::ast;
 use sextant_parser::ast::FunctionCall;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
-use super::routine::{over_arguments, settled};
+use super::routine::{params_to_columns, resolve_polymorphic};
 use super::variables::VariableType;
-use super::{Binder, Scope, Typed, Variables};
+use super::{Binder, Scope, TypedExpr, Variables};
 use crate::expr::Expr;
 use crate::expr::cast::Context;
 
 /// A bound support function of an aggregate, as an expression over the state followed by the arguments.
 #[derive(Debug, Clone)]
-pub struct Step {
+pub struct AggregateSupportCall {
     pub expr: Expr,
     /// Whether the function is strict, and so is not called with NULL inputs.
     pub strict: bool,
@@ -24,41 +24,41 @@ pub struct Step {
 
 /// The initial state and support functions of an aggregate, in either plain or moving-aggregate mode.
 #[derive(Debug, Clone)]
-pub struct MadeSteps {
+pub struct UserAggregateFunctions {
     pub initial: Datum,
-    pub transition: Step,
+    pub transition: AggregateSupportCall,
     /// The first argument cast to the state type. It initializes the state if the transition function is strict and the initial
     /// state is NULL.
     pub first: Option<Expr>,
-    pub inverse: Option<Step>,
-    pub finish: Option<Step>,
+    pub inverse: Option<AggregateSupportCall>,
+    pub finish: Option<AggregateSupportCall>,
 }
 
 /// A user-defined aggregate, bound for the argument types of one call.
 #[derive(Debug, Clone)]
-pub struct MadeAggregate {
+pub struct UserAggregate {
     pub oid: u32,
-    plain: MadeSteps,
-    moving: Option<MadeSteps>,
+    plain: UserAggregateFunctions,
+    moving: Option<UserAggregateFunctions>,
     /// Whether rows leave the window frame, so that moving-aggregate mode is used if available.
     moves: bool,
     /// The number of direct arguments, if this is an ordered-set aggregate.
     pub direct: Option<usize>,
 }
 
-impl MadeAggregate {
-    pub fn steps(&self) -> &MadeSteps {
+impl UserAggregate {
+    pub fn steps(&self) -> &UserAggregateFunctions {
         self.moving.as_ref().filter(|_| self.moves).unwrap_or(&self.plain)
     }
 
     /// Returns a copy that uses moving-aggregate mode, if the aggregate has one.
-    pub(super) fn moving(&self) -> MadeAggregate {
-        MadeAggregate { moves: true, ..self.clone() }
+    pub(super) fn moving(&self) -> UserAggregate {
+        UserAggregate { moves: true, ..self.clone() }
     }
 }
 
-impl PartialEq for MadeAggregate {
-    fn eq(&self, other: &MadeAggregate) -> bool {
+impl PartialEq for UserAggregate {
+    fn eq(&self, other: &UserAggregate) -> bool {
         (self.oid, self.moves) == (other.oid, other.moves)
     }
 }
@@ -74,14 +74,18 @@ fn is_strict(expr: &Expr) -> bool {
 
 impl Binder<'_> {
     /// Returns the user-defined aggregates that a call's name may refer to.
-    pub(super) fn made_meant(&self, call: &FunctionCall) -> Vec<Arc<RoutineInfo>> {
-        let mut found = self.routines_called(&call.name);
+    pub(super) fn user_aggregate_candidates(&self, call: &FunctionCall) -> Vec<Arc<RoutineInfo>> {
+        let mut found = self.routines_by_name(&call.name);
         found.retain(|routine| routine.aggregate().is_some());
         found
     }
 
     /// Binds the call of an aggregate's support function for the given argument types. Also returns its result type.
-    pub fn step(&mut self, call: &ast::Expr, types: &[SqlType]) -> SqlResult<(Step, SqlType)> {
+    pub fn aggregate_support_call(
+        &mut self,
+        call: &ast::Expr,
+        types: &[SqlType],
+    ) -> SqlResult<(AggregateSupportCall, SqlType)> {
         let variables = Variables {
             types: types.iter().map(|ty| VariableType::Value(*ty)).collect(),
             arguments: (0..types.len()).collect(),
@@ -90,53 +94,59 @@ impl Binder<'_> {
         let mut inner = Binder::detached(self.ctx, self.view.clone());
         inner.db = self.db;
         inner.variables = Some(Arc::new(variables));
-        let Typed { mut expr, ty, .. } = inner.expr(call, &Scope::default())?;
-        over_arguments(&mut expr, &inner.used);
-        Ok((Step { strict: is_strict(&expr), expr }, ty))
+        let TypedExpr { mut expr, ty, .. } = inner.expr(call, &Scope::default())?;
+        params_to_columns(&mut expr, &inner.used_variables);
+        Ok((AggregateSupportCall { strict: is_strict(&expr), expr }, ty))
     }
 
     /// Binds a user-defined aggregate for the given argument types.
-    pub(super) fn made(&mut self, routine: &RoutineInfo, types: &[SqlType]) -> SqlResult<MadeAggregate> {
+    pub(super) fn user_aggregate(
+        &mut self,
+        routine: &RoutineInfo,
+        types: &[SqlType],
+    ) -> SqlResult<UserAggregate> {
         let of = routine.aggregate().ok_or_else(|| SqlError::internal("no aggregate"))?;
         let direct = of.direct.map(|(count, _)| count);
-        let mut bound = |steps: &Steps| self.made_steps(steps, routine, (types, direct.unwrap_or(0)));
+        let mut bound = |steps: &AggregateFunctions| {
+            self.user_aggregate_functions(steps, routine, (types, direct.unwrap_or(0)))
+        };
         let plain = bound(&of.plain)?;
         let moving = of.moving.as_ref().map(bound).transpose()?;
-        Ok(MadeAggregate { oid: routine.oid, plain, moving, moves: false, direct })
+        Ok(UserAggregate { oid: routine.oid, plain, moving, moves: false, direct })
     }
 
-    fn made_steps(
+    fn user_aggregate_functions(
         &mut self,
-        steps: &Steps,
+        steps: &AggregateFunctions,
         routine: &RoutineInfo,
         (types, direct): (&[SqlType], usize),
-    ) -> SqlResult<MadeSteps> {
-        let state = settled(steps.state.ty, routine, types);
+    ) -> SqlResult<UserAggregateFunctions> {
+        let state = resolve_polymorphic(steps.state.ty, routine, types);
         let all: Vec<SqlType> = std::iter::once(state).chain(types.iter().copied()).collect();
         let of_rows = [&all[..1], &all[1 + direct..]].concat();
         let mut bound = |text: &String, types: &[SqlType]| {
-            self.step(&stored_expr::expression(text)?, types).map(|(step, _)| step)
+            self.aggregate_support_call(&stored_expr::expression(text)?, types).map(|(step, _)| step)
         };
         let transition = bound(&steps.transition, &of_rows)?;
         let inverse = steps.inverse.as_ref().map(|text| bound(text, &of_rows)).transpose()?;
         let finish = steps.finish.as_ref().map(|text| bound(text, &all)).transpose()?;
         let initial = match &steps.initial {
-            Some(text) => self.state_of(text, state)?,
+            Some(text) => self.parse_aggregate_state(text, state)?,
             None => Datum::Null,
         };
         let first = match types.get(direct) {
             Some(ty) if transition.strict && initial.is_null() => {
-                let arg = Typed::new(Expr::Column(0), *ty);
+                let arg = TypedExpr::new(Expr::Column(0), *ty);
                 Some(self.coerce(arg, state, Context::Implicit)?.expr)
             }
             _ => None,
         };
-        Ok(MadeSteps { initial, transition, first, inverse, finish })
+        Ok(UserAggregateFunctions { initial, transition, first, inverse, finish })
     }
 
     /// Parses `text` as a value of an aggregate's state type.
-    pub fn state_of(&mut self, text: &str, ty: SqlType) -> SqlResult<Datum> {
-        let literal = Typed::new(Expr::Const(Datum::text(text)), SqlType::UNKNOWN);
+    pub fn parse_aggregate_state(&mut self, text: &str, ty: SqlType) -> SqlResult<Datum> {
+        let literal = TypedExpr::new(Expr::Const(Datum::text(text)), SqlType::UNKNOWN);
         let typed = self.coerce(literal, ty, Context::Explicit)?;
         typed.expr.eval(&[], &self.eval_cx()).map(Cow::into_owned)
     }

@@ -2,34 +2,34 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Rights, TableInfo};
+use sextant_catalog::{PrivilegeSet, TableInfo};
 use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::assign::Sight;
-use super::dml::Found;
-use super::foreign::Referential;
-use super::insert::Into;
+use super::assign::DmlScope;
+use super::dml::TargetRowSource;
+use super::foreign::ForeignKeyGraph;
+use super::insert::InsertColumns;
 use super::locking::Locks;
-use super::partition::Leaves;
+use super::partition::LeafTables;
 use super::rel::{JoinKind, Rel};
-use super::view::{Target, Verb};
-use super::{Binder, Guards, Scope};
+use super::view::{DmlKind, DmlTarget};
+use super::{Binder, RowSecurityChecks, Scope};
 use crate::expr::Expr;
 
 #[derive(Debug)]
 pub struct BoundMerge {
     pub table: Arc<TableInfo>,
-    pub leaves: Leaves,
-    pub referential: Referential,
-    pub found: Found,
-    pub whens: Vec<When>,
-    pub guards: Guards,
+    pub leaves: LeafTables,
+    pub referential: ForeignKeyGraph,
+    pub found: TargetRowSource,
+    pub whens: Vec<MergeWhenClause>,
+    pub guards: RowSecurityChecks,
 }
 
 /// A WHEN clause of MERGE. Its expressions are over the target row, its row ID and the source columns.
 #[derive(Debug)]
-pub struct When {
+pub struct MergeWhenClause {
     pub matched: bool,
     pub condition: Option<Expr>,
     pub action: MergeAction,
@@ -47,15 +47,15 @@ pub enum MergeAction {
 
 impl Binder<'_> {
     pub fn merge(&mut self, merge: &ast::Merge) -> SqlResult<BoundMerge> {
-        self.with(merge.with.as_ref(), |binder| binder.merge_behind_with(merge))
+        self.with(merge.with.as_ref(), |binder| binder.merge_body(merge))
     }
 
-    fn merge_behind_with(&mut self, merge: &ast::Merge) -> SqlResult<BoundMerge> {
+    fn merge_body(&mut self, merge: &ast::Merge) -> SqlResult<BoundMerge> {
         refuse_unreachable(&merge.whens)?;
         let alias = merge.alias.as_ref().map(|alias| alias.name.as_str());
-        let needs = merge.whens.iter().fold(Rights::NONE, |all, when| all | needs(&when.action));
-        let mut target = self.target_for(&merge.table.name, alias, Verb::Update, needs)?;
-        target.alone(merge.table.only);
+        let needs = merge.whens.iter().fold(PrivilegeSet::NONE, |all, when| all | needs(&when.action));
+        let mut target = self.target_for(&merge.table.name, alias, DmlKind::Update, needs)?;
+        target.apply_only(merge.table.only);
         if target.is_view() {
             let message = format!("cannot execute MERGE on relation \"{}\"", target.name);
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
@@ -70,8 +70,9 @@ impl Binder<'_> {
         let both = target.joined_with(columns)?;
         let on = self.expr(&merge.on, &both.scope)?;
         let on = self.condition(on, "JOIN/ON")?;
-        let on = both.place(&target, on);
-        let source_alone = Sight { scope: hidden(&both.scope, &target), behind: both.behind.clone() };
+        let on = both.to_runtime_row(&target, on);
+        let source_alone =
+            DmlScope { scope: hidden(&both.scope, &target), extra_columns: both.extra_columns.clone() };
         let mut whens = Vec::with_capacity(merge.whens.len());
         for when in &merge.whens {
             let sight = if when.matched { &both } else { &source_alone };
@@ -79,13 +80,13 @@ impl Binder<'_> {
                 let action = self.merge_action(&when.action, &target, sight)?;
                 Ok((condition, action))
             });
-            let (condition, action) = bound.map_err(|error| out_of_sight(error, &target))?;
-            let condition = condition.map(|condition| sight.place(&target, condition));
-            whens.push(When { matched: when.matched, condition, action });
+            let (condition, action) = bound.map_err(|error| add_not_matched_hint(error, &target))?;
+            let condition = condition.map(|condition| sight.to_runtime_row(&target, condition));
+            whens.push(MergeWhenClause { matched: when.matched, condition, action });
         }
-        let (seen, guards) = self.guard_merge(&target.table)?;
-        target.seen = seen;
-        let found = Found::Joined {
+        let (seen, guards) = self.merge_policy_checks(&target.table)?;
+        target.policy_filters = seen;
+        let found = TargetRowSource::Joined {
             rel: matches(
                 self.rows_to_change(&target),
                 source,
@@ -96,19 +97,19 @@ impl Binder<'_> {
             divided: target.parts.is_some(),
         };
         let leaves = self.leaves(&target.table, target.parts.clone())?;
-        let referential = self.referential(&target.table, target.parts.as_deref())?;
+        let referential = self.foreign_key_graph(&target.table, target.parts.as_deref())?;
         Ok(BoundMerge { table: target.table, leaves, referential, found, whens, guards })
     }
 
     fn merge_action(
         &mut self,
         action: &ast::MergeAction,
-        target: &Target,
-        sight: &Sight,
+        target: &DmlTarget,
+        sight: &DmlScope,
     ) -> SqlResult<MergeAction> {
         Ok(match action {
             ast::MergeAction::Insert { columns, overriding_system, values } => {
-                let into = Into::new(self, target, columns, *overriding_system)?;
+                let into = InsertColumns::new(self, target, columns, *overriding_system)?;
                 MergeAction::Insert(match values {
                     Some(values) => into.row(self, values, sight)?,
                     None => {
@@ -127,12 +128,12 @@ impl Binder<'_> {
 }
 
 /// Returns the privilege that a MERGE action requires.
-fn needs(action: &ast::MergeAction) -> Rights {
+fn needs(action: &ast::MergeAction) -> PrivilegeSet {
     match action {
-        ast::MergeAction::Insert { .. } => Rights::INSERT,
-        ast::MergeAction::Update(_) => Rights::UPDATE,
-        ast::MergeAction::Delete => Rights::DELETE,
-        ast::MergeAction::Nothing => Rights::NONE,
+        ast::MergeAction::Insert { .. } => PrivilegeSet::INSERT,
+        ast::MergeAction::Update(_) => PrivilegeSet::UPDATE,
+        ast::MergeAction::Delete => PrivilegeSet::DELETE,
+        ast::MergeAction::Nothing => PrivilegeSet::NONE,
     }
 }
 
@@ -153,7 +154,7 @@ fn matches(table: Rel, source: Rel, on: Expr, all: bool) -> Rel {
 }
 
 /// Improves the error for a reference to the target table in WHEN NOT MATCHED, where there is no target row.
-fn out_of_sight(error: SqlError, target: &Target) -> SqlError {
+fn add_not_matched_hint(error: SqlError, target: &DmlTarget) -> SqlError {
     let name = &target.alias;
     if error.message != format!("missing FROM-clause entry for table \"{name}\"") {
         return error;
@@ -167,7 +168,7 @@ fn out_of_sight(error: SqlError, target: &Target) -> SqlError {
 }
 
 /// Returns the scope with the target's columns hidden, for WHEN NOT MATCHED.
-fn hidden(scope: &Scope, target: &Target) -> Scope {
+fn hidden(scope: &Scope, target: &DmlTarget) -> Scope {
     let mut scope = scope.clone();
     for column in &mut scope.columns[..target.scope.columns.len()] {
         column.table.clear();

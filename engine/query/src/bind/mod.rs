@@ -93,60 +93,62 @@ use std::sync::Arc;
 
 pub use aggregate::AggregateCall;
 pub use collation::find_collation;
-pub use common::CommonQuery;
+pub use common::Cte;
 pub use conflict::{OnConflict, deferrable_arbiter, no_arbiter};
-pub use dml::{BoundDelete, BoundUpdate, Found};
-pub use figure::figured_name;
-pub use foreign::{Link, Linked, Referential, same_keys};
-pub use frame::{Distance, Edge, Frame, Offset};
-pub use insert::{BoundInsert, Source, columns_named};
-pub use instead::BoundInstead;
+pub use dml::{BoundDelete, BoundUpdate, TargetRowSource};
+pub use figure::implied_column_name;
+pub use foreign::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
+pub use frame::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
+pub use insert::{BoundInsert, InsertSource, columns_named};
+pub use instead::BoundInsteadOf;
 pub(crate) use locking::spelled as spelled_lock;
-pub use made::{MadeAggregate, MadeSteps, Step};
-pub use merge::{BoundMerge, MergeAction, When};
-pub(crate) use notes::{Notes, place_of};
-pub use partition::Leaves;
-pub use policy::{Guards, PolicyCheck};
-pub use rel::{JoinKind, LockMark, Marked, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
-pub use routine::{is_polymorphic, not_a_variable, target_of};
+pub use made::{AggregateSupportCall, UserAggregate, UserAggregateFunctions};
+pub use merge::{BoundMerge, MergeAction, MergeWhenClause};
+pub(crate) use notes::{DeparseNotes, from_item_position};
+pub use partition::LeafTables;
+pub use policy::{PolicyCheck, RowSecurityChecks};
+pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
+pub use routine::{is_polymorphic, not_a_variable, resolve_assignment_target};
 pub use rule::rule_variables;
-pub use rules::{Above, Check, Membership, Rules};
+pub use rules::{BoundCheck, PartitionAncestor, PartitionConstraint, RowConstraints};
 use sextant_catalog::{
-    CatalogView, ColumnInfo, Commented, PG_CATALOG, Relation, TableInfo, TypeInfo, ViewInfo, identifiers,
-    limits,
+    CatalogSnapshot, ColumnInfo, ObjectAddress, PG_CATALOG, Relation, TableInfo, TypeInfo, ViewInfo,
+    identifiers, limits,
 };
 use sextant_parser::ast;
-use sextant_parser::ast::At;
+use sextant_parser::ast::SourcePosition;
 use sextant_tables::txn::TableLock;
 use sextant_values::types::ARRAY_OF;
 use sextant_values::{RowShape, SqlError, SqlResult, SqlType, sqlstate};
 pub use system_columns::is_system_column;
 pub(crate) use system_trigger::ALL as SYSTEM_TRIGGERS;
 pub use system_trigger::SystemTrigger;
-pub use trigger::{BoundTrigger, Does, Triggers};
-pub use types::{Declared, find_type, undefined_type};
-pub use variables::{GivenTable, Names as VariableNames, Use, VariableType, Variables, unassigned};
+pub use trigger::{BoundTrigger, TriggerAction, Triggers};
+pub use types::{ResolvedType, find_type, undefined_type};
+pub use variables::{
+    Names as VariableNames, TransitionTable, VariableType, VariableUse, Variables, unassigned_record_error,
+};
 pub use view_rows::view_columns;
-pub use window::{Windowed, Windowing};
-pub use with::BoundChange;
+pub use window::{WindowCall, WindowGroup};
+pub use with::BoundModifyingCte;
 
-use super::expr::{EvalCx, Expr, RowsItem};
+use super::expr::{EvalCx, Expr, FunctionScanItem};
 use super::{Column, OpenDatabase, SessionContext};
 
 /// An expression with its type. String literals, NULL and parameters start with type unknown until their context assigns one.
 #[derive(Debug, Clone)]
-pub struct Typed {
+pub struct TypedExpr {
     pub expr: Expr,
     pub ty: SqlType,
     /// The start of the expression in the statement text, if it appears there.
-    at: Option<At>,
+    at: Option<SourcePosition>,
     /// The position of the COLLATE clause, if the collation is explicit.
-    explicit: Option<At>,
+    explicit: Option<SourcePosition>,
 }
 
-impl Typed {
-    pub fn new(expr: Expr, ty: SqlType) -> Typed {
-        Typed { expr, ty, at: None, explicit: None }
+impl TypedExpr {
+    pub fn new(expr: Expr, ty: SqlType) -> TypedExpr {
+        TypedExpr { expr, ty, at: None, explicit: None }
     }
 }
 
@@ -170,7 +172,7 @@ pub struct Scope {
     /// The columns that `*` expands to, in order. `None` means all columns that are not merged.
     order: Option<Vec<usize>>,
     /// The tables on the nullable side of an outer join. Their whole-row value is NULL in an unmatched row.
-    left_out: Vec<String>,
+    nullable_tables: Vec<String>,
 }
 
 /// A bound query.
@@ -208,11 +210,11 @@ pub enum SubqueryKind {
 pub struct Binder<'a> {
     db: Option<&'a OpenDatabase>,
     pub ctx: &'a SessionContext,
-    pub view: Arc<CatalogView>,
+    pub view: Arc<CatalogSnapshot>,
     /// The statement text that syntax tree positions refer to. `None` while a stored definition is bound.
     source: Option<&'a str>,
     /// Whether the statement text mentions a system column such as `ctid`, so that scans must include row IDs.
-    names_places: bool,
+    uses_system_columns: bool,
     /// Whether the RETURNING list of an INSERT is being bound.
     sees_inserted: bool,
     /// The parameter types that are known so far.
@@ -224,7 +226,7 @@ pub struct Binder<'a> {
     /// The tables that the statement uses, with the lock mode that each needs.
     pub tables: Vec<(u32, TableLock)>,
     /// The enclosing query levels, innermost last. `from_base` is the index at which the items of the current FROM clause start.
-    around: Vec<around::Around>,
+    around: Vec<around::OuterLevel>,
     from_base: usize,
     /// The names that may be whole-row references in queries with outer joins.
     whole_rows: HashSet<String>,
@@ -233,15 +235,15 @@ pub struct Binder<'a> {
     /// Whether the current expression is inside CASE or COALESCE, and so may never be evaluated.
     is_conditional: bool,
     /// The data-modifying CTEs in order, each with the number of subqueries that precede it.
-    pub changes: Vec<(Arc<CommonQuery>, BoundChange, usize)>,
+    pub modifying_ctes: Vec<(Arc<Cte>, BoundModifyingCte, usize)>,
     /// The CTEs in scope, innermost last.
-    common: Vec<with::Common>,
+    common: Vec<with::CteBinding>,
     /// The aggregate calls of the current query, or `None` where aggregates are not allowed.
     aggregates: Option<Vec<AggregateCall>>,
     /// The error message for an aggregate in a place that does not allow one.
     no_aggregate: &'static str,
     /// The set-returning function calls of the current select list, or `None` where they are not allowed.
-    sets: Option<Vec<RowsItem>>,
+    sets: Option<Vec<FunctionScanItem>>,
     /// The error message for a set-returning function in a place that does not allow one.
     no_sets: &'static str,
     /// The fields of the anonymous record types that queries return, keyed by the type modifier of `record`.
@@ -252,29 +254,29 @@ pub struct Binder<'a> {
     no_window: &'static str,
     depth: usize,
     /// For a cursor, the tables whose row IDs follow the output columns.
-    pub places: Vec<u32>,
+    pub cursor_tables: Vec<u32>,
     /// The views that are being expanded, innermost last.
     within: Vec<Arc<ViewInfo>>,
     /// Records resolved names while a new view is being defined.
-    recorder: Option<view::Recorder>,
+    recorder: Option<view::DependencyRecorder>,
     /// Records the literals of a new definition, so that it can be stored in a canonical spelling.
-    pub spellings: Option<sextant_catalog::stored_expr::Spellings>,
+    pub spellings: Option<sextant_catalog::stored_expr::BinderResolutions>,
     /// Collects annotations while a definition is bound for deparsing.
-    notes: Option<RefCell<Notes>>,
+    notes: Option<RefCell<DeparseNotes>>,
     /// The variables of the enclosing routine. Each entry of `used` is a variable that the statement references, and becomes a
     /// parameter.
     pub variables: Option<Arc<Variables>>,
-    pub used: Vec<Use>,
+    pub used_variables: Vec<VariableUse>,
     /// The current nesting depth of SQL functions whose bodies are bound as plain expressions.
     direct: usize,
     /// The most recent conflict between implicit collations, reported if the result is later sorted or grouped.
     disagreement: RefCell<Option<SqlError>>,
     /// `session` is the role whose privileges apply to the statement, and `whose` the role for the part that is being bound.
-    session: uses::Whose,
-    whose: uses::Whose,
-    uses: RefCell<uses::Uses>,
+    session: uses::PrivilegeRole,
+    whose: uses::PrivilegeRole,
+    uses: RefCell<uses::RequiredPrivileges>,
     /// Whether the query is bound only to describe its columns, as for CREATE VIEW, and will not run.
-    pub is_described: bool,
+    pub describe_only: bool,
     /// Whether `session_replication_role` is `replica`. Set only if the bound statement depends on it.
     pub is_replica: OnceCell<bool>,
 }
@@ -283,7 +285,7 @@ impl<'a> Binder<'a> {
     pub fn new(
         db: &'a OpenDatabase,
         ctx: &'a SessionContext,
-        view: Arc<CatalogView>,
+        view: Arc<CatalogSnapshot>,
         declared: &[u32],
     ) -> SqlResult<Binder<'a>> {
         let of_user = |oid: u32| view.type_info(oid).map(|info| info.value_type());
@@ -299,18 +301,18 @@ impl<'a> Binder<'a> {
         };
         let params = declared.iter().map(known).collect::<SqlResult<_>>()?;
         let declared = declared.iter().map(|oid| view.type_info(*oid).cloned()).collect();
-        let whose = uses::counting(&view, ctx.role());
+        let whose = uses::privilege_role(&view, ctx.role());
         Ok(Binder { db: Some(db), params, declared, session: whose, whose, ..Binder::detached(ctx, view) })
     }
 
     /// Creates a binder without a database, for expressions that read only a single row.
-    pub(crate) fn detached(ctx: &'a SessionContext, view: Arc<CatalogView>) -> Binder<'a> {
+    pub(crate) fn detached(ctx: &'a SessionContext, view: Arc<CatalogSnapshot>) -> Binder<'a> {
         Binder {
             db: None,
             ctx,
             view,
             source: None,
-            names_places: false,
+            uses_system_columns: false,
             sees_inserted: false,
             params: Vec::new(),
             declared: Vec::new(),
@@ -321,7 +323,7 @@ impl<'a> Binder<'a> {
             whole_rows: HashSet::new(),
             within_expressions: 0,
             is_conditional: false,
-            changes: Vec::new(),
+            modifying_ctes: Vec::new(),
             common: Vec::new(),
             aggregates: None,
             no_aggregate: "aggregate functions are not allowed here",
@@ -331,32 +333,32 @@ impl<'a> Binder<'a> {
             windows: None,
             no_window: "",
             depth: 0,
-            places: Vec::new(),
+            cursor_tables: Vec::new(),
             within: Vec::new(),
             recorder: None,
             spellings: None,
             notes: None,
             variables: None,
-            used: Vec::new(),
+            used_variables: Vec::new(),
             direct: 0,
             disagreement: RefCell::new(None),
             session: None,
             whose: None,
             uses: RefCell::default(),
-            is_described: false,
+            describe_only: false,
             is_replica: OnceCell::new(),
         }
     }
 
     /// Sets the statement text, so that errors report their position in it.
     #[must_use]
-    pub fn of_text(self, source: &'a str) -> Binder<'a> {
-        let names_places = system_columns::are_named(source);
-        Binder { source: Some(source), names_places, ..self }
+    pub fn with_source(self, source: &'a str) -> Binder<'a> {
+        let names_places = system_columns::may_mention_system_columns(source);
+        Binder { source: Some(source), uses_system_columns: names_places, ..self }
     }
 
     /// Adds a position to an error, unless it already has one.
-    fn placed(&self, error: SqlError, at: impl Into<Option<At>>) -> SqlError {
+    fn with_position(&self, error: SqlError, at: impl Into<Option<SourcePosition>>) -> SqlError {
         let place = self.source.zip(at.into()).filter(|_| error.position.is_none());
         match place.and_then(|(source, at)| position(source, at.0 as usize)) {
             Some(position) => error.position(position),
@@ -365,12 +367,12 @@ impl<'a> Binder<'a> {
     }
 
     /// Runs `f` to bind a stored definition, without privilege checks or error positions.
-    fn stored<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
-        self.with_rights_of(None, |binder| binder.apart_from_text(f))
+    fn bind_stored<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
+        self.with_privileges_of(None, |binder| binder.without_source(f))
     }
 
     /// Runs `f` to bind a tree that is not part of the statement text, so positions and routine variables do not apply.
-    fn apart_from_text<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
+    fn without_source<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
         let (source, variables, notes) = (self.source.take(), self.variables.take(), self.notes.take());
         let result = f(self);
         (self.source, self.variables, self.notes) = (source, variables, notes);
@@ -409,10 +411,10 @@ impl<'a> Binder<'a> {
 
     /// Like [`Binder::find`], with the schema and the name passed separately.
     pub fn find_parts(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<Relation>> {
-        if let Some(meant) = self.meant(schema, name) {
+        if let Some(meant) = self.recorded_relation(schema, name) {
             return Ok(Some(meant));
         }
-        if let Some(oid) = schema.and_then(sextant_catalog::stored_expr::relation_of_schema) {
+        if let Some(oid) = schema.and_then(sextant_catalog::stored_expr::relation_oid_in_schema) {
             return Ok(self.view.relation(oid).cloned());
         }
         let found = find_relation(&self.view, self.ctx, schema, name)?;
@@ -426,11 +428,11 @@ impl<'a> Binder<'a> {
     pub fn table(&mut self, name: &ast::ObjectName, lock: TableLock) -> SqlResult<Arc<TableInfo>> {
         let table = match self.find(name)? {
             Some(Relation::Table(table)) => table,
-            Some(other) => return Err(self.placed(wrong_kind(&other), name.at)),
-            None => return Err(self.placed(undefined_table(name), name.at)),
+            Some(other) => return Err(self.with_position(wrong_kind(&other), name.at)),
+            None => return Err(self.with_position(undefined_table(name), name.at)),
         };
         if lock != TableLock::AccessShare && table.is_system() && self.session.is_some() {
-            return Err(self.view.denied(Commented::Relation(table.oid, 0)));
+            return Err(self.view.permission_denied(ObjectAddress::Relation(table.oid, 0)));
         }
         if lock != TableLock::AccessShare && table.is_system() {
             return Err(SqlError::new(
@@ -461,7 +463,7 @@ impl<'a> Binder<'a> {
 
 /// Looks up a relation in the named schema, or else in pg_catalog and then along the search path.
 pub fn find_relation(
-    view: &CatalogView,
+    view: &CatalogSnapshot,
     ctx: &SessionContext,
     schema: Option<&str>,
     name: &str,
@@ -486,7 +488,7 @@ pub fn position(source: &str, at: usize) -> Option<usize> {
 }
 
 pub fn undefined_table(name: &ast::ObjectName) -> SqlError {
-    let message = format!("relation \"{}\" does not exist", identifiers::shown(name));
+    let message = format!("relation \"{}\" does not exist", identifiers::display_name(name));
     SqlError::new(sqlstate::UNDEFINED_TABLE, message)
 }
 
@@ -528,14 +530,15 @@ impl Scope {
     }
 
     /// Returns the columns that `*` expands to.
-    fn shown(&self) -> Vec<usize> {
+    fn star_columns(&self) -> Vec<usize> {
         let all = || (0..self.columns.len()).filter(|n| !self.columns[*n].merged).collect();
         self.order.clone().unwrap_or_else(all)
     }
 
     /// Moves `first` to the start of the expansion of `*`, and omits the columns that were merged into them.
     fn show_first(&mut self, first: Vec<usize>) {
-        let shown = self.shown().into_iter().filter(|n| !self.columns[*n].merged && !first.contains(n));
+        let shown =
+            self.star_columns().into_iter().filter(|n| !self.columns[*n].merged && !first.contains(n));
         let order = first.iter().copied().chain(shown.collect::<Vec<_>>()).collect();
         self.order = Some(order);
     }
@@ -543,17 +546,17 @@ impl Scope {
     /// Concatenates the scopes of two relations.
     fn beside(mut self, right: Scope) -> Scope {
         if self.order.is_some() || right.order.is_some() {
-            let (width, mut order) = (self.columns.len(), self.shown());
-            order.extend(right.shown().into_iter().map(|n| n + width));
+            let (width, mut order) = (self.columns.len(), self.star_columns());
+            order.extend(right.star_columns().into_iter().map(|n| n + width));
             self.order = Some(order);
         }
         self.columns.extend(right.columns);
-        self.left_out.extend(right.left_out);
+        self.nullable_tables.extend(right.nullable_tables);
         self
     }
 
     /// Whether the named table is scanned with the hidden column that identifies each row's partition or child table.
-    fn is_spread(&self, table: &str) -> bool {
+    fn has_table_oid_column(&self, table: &str) -> bool {
         self.hidden(Some(table), locking::is_table).is_some()
     }
 
@@ -597,7 +600,7 @@ impl Scope {
     }
 
     /// Returns a typed reference to column `n`.
-    pub fn typed(&self, n: usize) -> Typed {
-        Typed::new(Expr::Column(n), self.columns[n].ty)
+    pub fn typed(&self, n: usize) -> TypedExpr {
+        TypedExpr::new(Expr::Column(n), self.columns[n].ty)
     }
 }

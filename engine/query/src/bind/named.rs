@@ -4,13 +4,13 @@ use sextant_parser::ast::Argument;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::expr::constant;
-use super::{Binder, Typed};
+use super::{Binder, TypedExpr};
 
 /// The default value of an omitted argument.
 #[derive(Debug, Clone, Copy)]
-enum Absent {
+enum ArgumentDefault {
     /// The argument is required.
-    Refused,
+    Required,
     Zero,
     True,
     False,
@@ -20,38 +20,52 @@ enum Absent {
 }
 
 /// The parameters of the `jsonb_path_*` functions.
-const PATH: &[(&str, Absent)] = &[
-    ("target", Absent::Refused),
-    ("path", Absent::Refused),
-    ("vars", Absent::Empty),
-    ("silent", Absent::False),
+const PATH: &[(&str, ArgumentDefault)] = &[
+    ("target", ArgumentDefault::Required),
+    ("path", ArgumentDefault::Required),
+    ("vars", ArgumentDefault::Empty),
+    ("silent", ArgumentDefault::False),
 ];
 
 /// The built-in functions that have named parameters, with each parameter's default.
-const PARAMETERS: &[(&str, &[(&str, Absent)])] = &[
+const PARAMETERS: &[(&str, &[(&str, ArgumentDefault)])] = &[
     (
         "make_interval",
         &[
-            ("years", Absent::Zero),
-            ("months", Absent::Zero),
-            ("weeks", Absent::Zero),
-            ("days", Absent::Zero),
-            ("hours", Absent::Zero),
-            ("mins", Absent::Zero),
-            ("secs", Absent::Zero),
+            ("years", ArgumentDefault::Zero),
+            ("months", ArgumentDefault::Zero),
+            ("weeks", ArgumentDefault::Zero),
+            ("days", ArgumentDefault::Zero),
+            ("hours", ArgumentDefault::Zero),
+            ("mins", ArgumentDefault::Zero),
+            ("secs", ArgumentDefault::Zero),
         ],
     ),
-    ("make_date", &[("year", Absent::Refused), ("month", Absent::Refused), ("day", Absent::Refused)]),
-    ("make_time", &[("hour", Absent::Refused), ("min", Absent::Refused), ("sec", Absent::Refused)]),
+    (
+        "make_date",
+        &[
+            ("year", ArgumentDefault::Required),
+            ("month", ArgumentDefault::Required),
+            ("day", ArgumentDefault::Required),
+        ],
+    ),
+    (
+        "make_time",
+        &[
+            ("hour", ArgumentDefault::Required),
+            ("min", ArgumentDefault::Required),
+            ("sec", ArgumentDefault::Required),
+        ],
+    ),
     (
         "make_timestamp",
         &[
-            ("year", Absent::Refused),
-            ("month", Absent::Refused),
-            ("mday", Absent::Refused),
-            ("hour", Absent::Refused),
-            ("min", Absent::Refused),
-            ("sec", Absent::Refused),
+            ("year", ArgumentDefault::Required),
+            ("month", ArgumentDefault::Required),
+            ("mday", ArgumentDefault::Required),
+            ("hour", ArgumentDefault::Required),
+            ("min", ArgumentDefault::Required),
+            ("sec", ArgumentDefault::Required),
         ],
     ),
     ("jsonb_path_exists", PATH),
@@ -67,67 +81,67 @@ const PARAMETERS: &[(&str, &[(&str, Absent)])] = &[
     (
         "jsonb_set",
         &[
-            ("jsonb_in", Absent::Refused),
-            ("path", Absent::Refused),
-            ("replacement", Absent::Refused),
-            ("create_if_missing", Absent::True),
+            ("jsonb_in", ArgumentDefault::Required),
+            ("path", ArgumentDefault::Required),
+            ("replacement", ArgumentDefault::Required),
+            ("create_if_missing", ArgumentDefault::True),
         ],
     ),
     (
         "jsonb_set_lax",
         &[
-            ("jsonb_in", Absent::Refused),
-            ("path", Absent::Refused),
-            ("replacement", Absent::Refused),
-            ("create_if_missing", Absent::True),
-            ("null_value_treatment", Absent::Text("use_json_null")),
+            ("jsonb_in", ArgumentDefault::Required),
+            ("path", ArgumentDefault::Required),
+            ("replacement", ArgumentDefault::Required),
+            ("create_if_missing", ArgumentDefault::True),
+            ("null_value_treatment", ArgumentDefault::Text("use_json_null")),
         ],
     ),
     (
         "jsonb_insert",
         &[
-            ("jsonb_in", Absent::Refused),
-            ("path", Absent::Refused),
-            ("replacement", Absent::Refused),
-            ("insert_after", Absent::False),
+            ("jsonb_in", ArgumentDefault::Required),
+            ("path", ArgumentDefault::Required),
+            ("replacement", ArgumentDefault::Required),
+            ("insert_after", ArgumentDefault::False),
         ],
     ),
-    ("parse_ident", &[("str", Absent::Refused), ("strict", Absent::True)]),
+    ("parse_ident", &[("str", ArgumentDefault::Required), ("strict", ArgumentDefault::True)]),
 ];
 
-fn parameters(name: &str) -> Option<&'static [(&'static str, Absent)]> {
+fn parameters(name: &str) -> Option<&'static [(&'static str, ArgumentDefault)]> {
     PARAMETERS.iter().find(|(function, _)| *function == name).map(|(_, parameters)| *parameters)
 }
 
-fn value(absent: Absent) -> Option<Typed> {
+fn value(absent: ArgumentDefault) -> Option<TypedExpr> {
     match absent {
-        Absent::Refused => None,
-        Absent::Zero => Some(constant(Datum::Int4(0), SqlType::INT4)),
-        Absent::True => Some(constant(Datum::Bool(true), SqlType::BOOL)),
-        Absent::False => Some(constant(Datum::Bool(false), SqlType::BOOL)),
-        Absent::Empty => Some(constant(Datum::text("{}"), SqlType::UNKNOWN)),
-        Absent::Text(text) => Some(constant(Datum::text(text), SqlType::TEXT)),
+        ArgumentDefault::Required => None,
+        ArgumentDefault::Zero => Some(constant(Datum::Int4(0), SqlType::INT4)),
+        ArgumentDefault::True => Some(constant(Datum::Bool(true), SqlType::BOOL)),
+        ArgumentDefault::False => Some(constant(Datum::Bool(false), SqlType::BOOL)),
+        ArgumentDefault::Empty => Some(constant(Datum::text("{}"), SqlType::UNKNOWN)),
+        ArgumentDefault::Text(text) => Some(constant(Datum::text(text), SqlType::TEXT)),
     }
 }
 
 /// Returns the defaults of the parameters after the first `given`, or `None` if any of them is required.
-pub(super) fn defaults(name: &str, given: usize) -> Option<Vec<Typed>> {
+pub(super) fn defaults(name: &str, given: usize) -> Option<Vec<TypedExpr>> {
     let missing = parameters(name)?.get(given..)?;
     missing.iter().map(|(_, absent)| value(*absent)).collect()
 }
 
 impl Binder<'_> {
     /// Reorders named arguments into declaration order, and fills in defaults.
-    pub(super) fn in_order(
+    pub(super) fn reorder_named_arguments(
         &self,
         name: &str,
         written: &[Argument],
-        args: Vec<Typed>,
-    ) -> SqlResult<Vec<Typed>> {
+        args: Vec<TypedExpr>,
+    ) -> SqlResult<Vec<TypedExpr>> {
         let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let undefined = || self.undefined_function(name, &types);
         let parameters = parameters(name).ok_or_else(undefined)?;
-        let mut places: Vec<Option<Typed>> = vec![None; parameters.len()];
+        let mut places: Vec<Option<TypedExpr>> = vec![None; parameters.len()];
         let mut named = false;
         for (n, (written, arg)) in written.iter().zip(args).enumerate() {
             let place = match &written.name {

@@ -7,16 +7,16 @@ use std::sync::Arc;
 
 use sextant_catalog::ViewInfo;
 use sextant_parser::ast;
-use sextant_parser::ast::{At, FromItem};
+use sextant_parser::ast::{FromItem, SourcePosition};
 use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::locking::is_hidden;
-use super::{Binder, Declared, Scope, Typed, Variables};
+use super::{Binder, ResolvedType, Scope, TypedExpr, Variables};
 use crate::expr::Expr;
 
 /// Annotations for deparsing, each keyed by the position of the node's main token in the definition's text.
 #[derive(Debug, Default)]
-pub(crate) struct Notes {
+pub(crate) struct DeparseNotes {
     /// The types of expressions, before coercion.
     pub(crate) types: HashMap<u32, SqlType>,
     /// The value and type that each untyped literal was resolved to.
@@ -26,7 +26,7 @@ pub(crate) struct Notes {
     /// The OID of each user-defined routine that is called.
     pub(crate) routines: HashMap<u32, u32>,
     /// The type that each type name resolves to.
-    pub(crate) declared: HashMap<u32, Declared>,
+    pub(crate) declared: HashMap<u32, ResolvedType>,
     /// The columns of each FROM item, under the names that the definition uses. A dropped column has no name.
     pub(crate) columns: HashMap<u32, Vec<(String, SqlType)>>,
     /// The field names that each `(row).*` expands to.
@@ -34,24 +34,26 @@ pub(crate) struct Notes {
 }
 
 /// Returns the position of a FROM item in the text.
-pub(crate) fn place_of(item: &FromItem) -> At {
+pub(crate) fn from_item_position(item: &FromItem) -> SourcePosition {
     match item {
         FromItem::Table { relation, .. } => relation.name.at,
-        FromItem::Function { functions, .. } => functions.first().map_or(At(0), |(function, _)| function.at),
+        FromItem::Function { functions, .. } => {
+            functions.first().map_or(SourcePosition(0), |(function, _)| function.at)
+        }
         FromItem::Query { at, .. } | FromItem::Join { at, .. } => *at,
-        FromItem::XmlTable(_) => At(0),
+        FromItem::XmlTable(_) => SourcePosition(0),
     }
 }
 
 impl Binder<'_> {
     /// Calls `f` to record an annotation, if annotations are being collected.
-    pub(super) fn note_in(&self, f: impl FnOnce(&mut Notes)) {
+    pub(super) fn note_in(&self, f: impl FnOnce(&mut DeparseNotes)) {
         if let Some(notes) = &self.notes {
             f(&mut notes.borrow_mut());
         }
     }
 
-    pub(super) fn note_literal(&self, at: Option<At>, settled: &Typed) {
+    pub(super) fn note_literal(&self, at: Option<SourcePosition>, settled: &TypedExpr) {
         if let (Some(at), Expr::Const(value)) = (at, &settled.expr) {
             self.note_in(|notes| {
                 notes.literals.insert(at.0, (value.clone(), settled.ty));
@@ -63,12 +65,12 @@ impl Binder<'_> {
         self.note_in(|notes| {
             let columns = scope.columns.iter().filter(|column| !is_hidden(column));
             let columns = columns.map(|column| (column.name.clone(), column.ty)).collect();
-            notes.columns.insert(place_of(item).0, columns);
+            notes.columns.insert(from_item_position(item).0, columns);
         });
     }
 
     /// Runs `f` and returns the annotations that it collected.
-    fn noting<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> (SqlResult<T>, Notes) {
+    fn noting<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> (SqlResult<T>, DeparseNotes) {
         let outer = self.notes.replace(RefCell::default());
         let bound = f(self);
         let notes = std::mem::replace(&mut self.notes, outer);
@@ -76,8 +78,12 @@ impl Binder<'_> {
     }
 
     /// Returns the annotations of a view's query. `query` is a copy of that query with text positions.
-    pub(crate) fn notes_of_view(&mut self, view: &Arc<ViewInfo>, query: &ast::Query) -> SqlResult<Notes> {
-        self.inside(view, |binder| {
+    pub(crate) fn notes_of_view(
+        &mut self,
+        view: &Arc<ViewInfo>,
+        query: &ast::Query,
+    ) -> SqlResult<DeparseNotes> {
+        self.inside_view(view, |binder| {
             let (bound, notes) = binder.noting(|binder| binder.query(query));
             bound.map(|_| notes)
         })
@@ -85,19 +91,19 @@ impl Binder<'_> {
 
     /// Returns the annotations of a rule's action. Binding errors are ignored, because the action's target may have rules of its
     /// own.
-    pub(crate) fn notes_of_action(mut self, action: &ast::Statement, rows: Arc<Variables>) -> Notes {
+    pub(crate) fn notes_of_action(mut self, action: &ast::Statement, rows: Arc<Variables>) -> DeparseNotes {
         self.variables = Some(rows);
         self.noting(|binder| binder.action(action)).1
     }
 
     /// Returns the annotations of a rule's condition.
-    pub(crate) fn notes_of_condition(mut self, condition: &ast::Expr, rows: Arc<Variables>) -> Notes {
+    pub(crate) fn notes_of_condition(mut self, condition: &ast::Expr, rows: Arc<Variables>) -> DeparseNotes {
         self.variables = Some(rows);
         self.noting(|binder| binder.expr(condition, &Scope::default())).1
     }
 
     /// Returns the annotations of an expression over `scope`.
-    pub(crate) fn notes_of_expression(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Notes> {
+    pub(crate) fn notes_of_expression(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<DeparseNotes> {
         let (bound, notes) = self.noting(|binder| binder.expr(expr, scope));
         bound.map(|_| notes)
     }

@@ -6,17 +6,22 @@ use sextant_parser::ast::{ExprKind, Operation, Operator};
 use sextant_values::functions::resolve::Unresolved;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, oids, sqlstate};
 
-use super::call::undetermined;
+use super::call::undetermined_polymorphic_type;
 use super::coerce::convert;
-use super::routine::Called;
-use super::{Binder, Scope, Typed};
+use super::routine::RoutineResolution;
+use super::{Binder, Scope, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Comparison, Expr, arith, cast};
 use crate::functions;
 
 impl Binder<'_> {
     /// Binds a chain of infix operators: `first op right op right ...`.
-    pub(super) fn infix(&mut self, first: &ast::Expr, rest: &[Operation], scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn infix(
+        &mut self,
+        first: &ast::Expr,
+        rest: &[Operation],
+        scope: &Scope,
+    ) -> SqlResult<TypedExpr> {
         limits::check(rest.len(), limits::CHAIN_MAX, "too many operators in one chain")?;
         if let Some(compared) = self.infix_rows(first, rest, scope)? {
             return Ok(compared);
@@ -26,7 +31,7 @@ impl Binder<'_> {
         for Operation { op, at: op_at, right } in rest {
             let right = self.expr(right, scope)?;
             let result = self.infix_of_two(op, left, right);
-            left = Typed { at, ..result.map_err(|error| self.placed(error, *op_at))? };
+            left = TypedExpr { at, ..result.map_err(|error| self.with_position(error, *op_at))? };
             self.note_in(|notes| {
                 notes.types.insert(op_at.0, left.ty);
             });
@@ -40,7 +45,7 @@ impl Binder<'_> {
         first: &ast::Expr,
         rest: &[Operation],
         scope: &Scope,
-    ) -> SqlResult<Option<Typed>> {
+    ) -> SqlResult<Option<TypedExpr>> {
         let is_row = |expr: &ast::Expr| matches!(expr.kind, ExprKind::Row { .. });
         let [Operation { op, at, right }] = rest else { return Ok(None) };
         if !is_row(first) && !is_row(right) {
@@ -53,18 +58,18 @@ impl Binder<'_> {
         }
         let (left, right) = (self.row_fields(first, scope)?, self.row_fields(right, scope)?);
         let compared = self.compare_rows(op, left.unwrap_or_default(), right.unwrap_or_default());
-        compared.map(Some).map_err(|error| self.placed(error, *at))
+        compared.map(Some).map_err(|error| self.with_position(error, *at))
     }
 
-    fn infix_of_two(&mut self, op: &Operator, left: Typed, right: Typed) -> SqlResult<Typed> {
-        match self.made_operator(op, vec![left, right])? {
+    fn infix_of_two(&mut self, op: &Operator, left: TypedExpr, right: TypedExpr) -> SqlResult<TypedExpr> {
+        match self.user_operator(op, vec![left, right])? {
             Ok(typed) => Ok(typed),
-            Err(sides) => self.systems_operator(op, sides),
+            Err(sides) => self.builtin_operator(op, sides),
         }
     }
 
     /// Binds a built-in operator.
-    fn systems_operator(&mut self, op: &Operator, mut sides: Vec<Typed>) -> SqlResult<Typed> {
+    fn builtin_operator(&mut self, op: &Operator, mut sides: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let symbol = symbol_of(op)?;
         match (sides.pop(), sides.pop()) {
             (Some(right), Some(left)) => self.binary(symbol, left, right),
@@ -75,14 +80,18 @@ impl Binder<'_> {
 
     /// Binds the operator if a user-defined one may apply, and otherwise returns the operands unchanged. As with functions, a
     /// built-in operator wins unless a user-defined one matches the types better.
-    fn made_operator(&mut self, op: &Operator, sides: Vec<Typed>) -> SqlResult<Result<Typed, Vec<Typed>>> {
+    fn user_operator(
+        &mut self,
+        op: &Operator,
+        sides: Vec<TypedExpr>,
+    ) -> SqlResult<Result<TypedExpr, Vec<TypedExpr>>> {
         if self.view.routines_named(&op.symbol).is_empty() {
             return Ok(Err(sides));
         }
         let mut parts = op.qualifier.clone();
         parts.push(op.symbol.to_string());
-        let name = ast::ObjectName { parts, at: ast::At(0) };
-        let mut made = self.routines_called(&name);
+        let name = ast::ObjectName { parts, at: ast::SourcePosition(0) };
+        let mut made = self.routines_by_name(&name);
         made.retain(|routine| routine.operator().is_some());
         let given: Vec<SqlType> = sides.iter().map(|side| side.ty).collect();
         let is_exact = |routine: &std::sync::Arc<RoutineInfo>| {
@@ -93,32 +102,37 @@ impl Binder<'_> {
                 return Ok(Err(sides));
             }
             if !made.iter().any(is_exact)
-                && let Ok(typed) = self.unused(|binder| binder.systems_operator(op, sides.clone()))
+                && let Ok(typed) =
+                    self.without_recording_calls(|binder| binder.builtin_operator(op, sides.clone()))
             {
                 return Ok(Ok(typed));
             }
         }
-        let call = call_with(name, sides.len());
+        let call = placeholder_call(name, sides.len());
         match self.routine_for(&call, &made, sides, false)? {
-            Called::Routine(callee, args) => self.routine_called(callee, args).map(Ok),
-            Called::Other(sides) => Ok(Err(sides)),
+            RoutineResolution::Routine(callee, args) => self.build_routine_call(callee, args).map(Ok),
+            RoutineResolution::Other(sides) => Ok(Err(sides)),
         }
     }
 
     /// Binds a call of the function that implements a built-in operator: `int4pl(a, b)` is `a + b`.
-    pub(super) fn operator_function(&mut self, name: &str, args: &[Typed]) -> SqlResult<Option<Typed>> {
+    pub(super) fn operator_function(
+        &mut self,
+        name: &str,
+        args: &[TypedExpr],
+    ) -> SqlResult<Option<TypedExpr>> {
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
-        let Some(found) = operators::of_function(name, &given) else { return Ok(None) };
+        let Some(found) = operators::resolve_by_function(name, &given) else { return Ok(None) };
         let mut sides = Vec::with_capacity(args.len());
         for (arg, ty) in args.iter().zip(&found.types) {
             sides.push(self.coerce(arg.clone(), *ty, Context::Implicit)?);
         }
         let symbol = found.function.symbol.into();
-        self.systems_operator(&Operator { qualifier: Vec::new(), symbol }, sides).map(Some)
+        self.builtin_operator(&Operator { qualifier: Vec::new(), symbol }, sides).map(Some)
     }
 
     /// Binds the built-in binary operator `left symbol right`.
-    pub(super) fn binary(&mut self, symbol: &str, left: Typed, right: Typed) -> SqlResult<Typed> {
+    pub(super) fn binary(&mut self, symbol: &str, left: TypedExpr, right: TypedExpr) -> SqlResult<TypedExpr> {
         if let Some(op) = Comparison::of_symbol(symbol) {
             return self.compare(op, left, right);
         }
@@ -138,15 +152,15 @@ impl Binder<'_> {
     }
 
     /// Binds a prefix operator. The parser has already folded a minus sign into a numeric literal.
-    pub(super) fn prefix(&mut self, op: &Operator, arg: &ast::Expr, scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn prefix(&mut self, op: &Operator, arg: &ast::Expr, scope: &Scope) -> SqlResult<TypedExpr> {
         let typed = self.expr(arg, scope)?;
-        match self.made_operator(op, vec![typed])? {
+        match self.user_operator(op, vec![typed])? {
             Ok(typed) => Ok(typed),
-            Err(sides) => self.systems_operator(op, sides),
+            Err(sides) => self.builtin_operator(op, sides),
         }
     }
 
-    fn prefixed(&mut self, symbol: &str, typed: Typed) -> SqlResult<Typed> {
+    fn prefixed(&mut self, symbol: &str, typed: TypedExpr) -> SqlResult<TypedExpr> {
         match symbol {
             "-" | "+" => {
                 if typed.ty.oid == oids::UNKNOWN {
@@ -158,7 +172,7 @@ impl Binder<'_> {
                 if symbol == "+" {
                     return Ok(typed);
                 }
-                Ok(self.fold(Typed::new(Expr::Unary(&arith::NEG, Box::new(typed.expr)), typed.ty)))
+                Ok(self.fold(TypedExpr::new(Expr::Unary(&arith::NEG, Box::new(typed.expr)), typed.ty)))
             }
             "@" => self.call("abs", vec![typed]),
             _ => self.operator(symbol, vec![typed]),
@@ -166,14 +180,14 @@ impl Binder<'_> {
     }
 
     /// Resolves an operator that is declared in the built-in function tables.
-    pub(super) fn operator(&mut self, symbol: &str, args: Vec<Typed>) -> SqlResult<Typed> {
+    pub(super) fn operator(&mut self, symbol: &str, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         match functions::find(symbol, &types) {
-            Ok(call) => self.called(call, args, false),
-            Err(Unresolved::Undetermined) => Err(undetermined()),
+            Ok(call) => self.build_call(call, args, false),
+            Err(Unresolved::Undetermined) => Err(undetermined_polymorphic_type()),
             Err(Unresolved::Ambiguous) => Err(not_unique(&match types[..] {
-                [one] => format!("{symbol} {}", self.shown(one)),
-                [a, b, ..] => format!("{} {symbol} {}", self.shown(a), self.shown(b)),
+                [one] => format!("{symbol} {}", self.type_display_name(one)),
+                [a, b, ..] => format!("{} {symbol} {}", self.type_display_name(a), self.type_display_name(b)),
                 [] => symbol.to_owned(),
             })),
             Err(Unresolved::None) => Err(match types[..] {
@@ -184,33 +198,38 @@ impl Binder<'_> {
     }
 
     fn no_prefix_operator(&self, symbol: &str, ty: SqlType) -> SqlError {
-        let message = format!("operator does not exist: {symbol} {}", self.shown(ty));
+        let message = format!("operator does not exist: {symbol} {}", self.type_display_name(ty));
         SqlError::new(sqlstate::UNDEFINED_FUNCTION, message).hint(
             "No operator matches the given name and argument type. You might need to add an explicit type cast.",
         )
     }
 
     /// Binds the comparison `left op right`.
-    pub(super) fn compare(&mut self, op: Comparison, left: Typed, right: Typed) -> SqlResult<Typed> {
+    pub(super) fn compare(
+        &mut self,
+        op: Comparison,
+        left: TypedExpr,
+        right: TypedExpr,
+    ) -> SqlResult<TypedExpr> {
         if [left.ty, right.ty].iter().any(|ty| ty.class() == TypeClass::Geometric) {
             // Geometric types have operators of their own, which compare by size if they exist at all.
             return self.operator(op.symbol(), vec![left, right]);
         }
-        let (left, right, ty) = self.comparable(op.symbol(), left, right)?;
-        Ok(Typed::new(Expr::Compare(op, ty, Box::new((left, right))), SqlType::BOOL))
+        let (left, right, ty) = self.coerce_for_comparison(op.symbol(), left, right)?;
+        Ok(TypedExpr::new(Expr::Compare(op, ty, Box::new((left, right))), SqlType::BOOL))
     }
 
     /// Coerces two values to a type in which they can be compared, and also returns that type.
-    pub(super) fn comparable(
+    pub(super) fn coerce_for_comparison(
         &mut self,
         symbol: &str,
-        left: Typed,
-        right: Typed,
+        left: TypedExpr,
+        right: TypedExpr,
     ) -> SqlResult<(Expr, Expr, SqlType)> {
-        let (left, right) = self.settle_one(left, right)?;
-        let (left, right) = self.alike_by_cast(left, right)?;
+        let (left, right) = self.resolve_unknown_operand(left, right)?;
+        let (left, right) = self.unify_by_user_cast(left, right)?;
         let (a, b) = (left.ty, right.ty);
-        let collated = self.together([&left, &right])?;
+        let collated = self.common_collation([&left, &right])?;
         if is_integer(a) && is_integer(b) {
             // Integers of different widths are compared directly, because a cast would prevent the use of an index on the column.
             let wide = if integer_rank(a) >= integer_rank(b) { a } else { b };
@@ -239,7 +258,7 @@ impl Binder<'_> {
                 .or((a.is_row() && b.is_row()).then_some(SqlType::RECORD))
                 .ok_or_else(|| self.no_operator(symbol, a, b))?
         };
-        let ty = self.ordered(ty.plain().with_collation(collated.collation))?;
+        let ty = self.comparison_type(ty.plain().with_collation(collated.collation))?;
         let (left, right) = (convert(left, ty, false).expr, convert(right, ty, false).expr);
         // Equality can often compare bytes, which is faster than comparing by collation order.
         let is_equality = !matches!(Comparison::of_symbol(symbol), Some(op) if !matches!(op, Comparison::Eq | Comparison::Ne));
@@ -247,9 +266,13 @@ impl Binder<'_> {
     }
 
     /// Gives an operand of type unknown the other operand's type. If both are unknown, they become text.
-    fn settle_one(&mut self, left: Typed, right: Typed) -> SqlResult<(Typed, Typed)> {
+    fn resolve_unknown_operand(
+        &mut self,
+        left: TypedExpr,
+        right: TypedExpr,
+    ) -> SqlResult<(TypedExpr, TypedExpr)> {
         match (left.ty.oid == oids::UNKNOWN, right.ty.oid == oids::UNKNOWN) {
-            (true, true) => Ok((self.known(left)?, self.known(right)?)),
+            (true, true) => Ok((self.unknown_to_text(left)?, self.unknown_to_text(right)?)),
             (true, false) => {
                 Ok((self.coerce(left, literal_type(right.ty.plain()), Context::Implicit)?, right))
             }
@@ -262,7 +285,12 @@ impl Binder<'_> {
     }
 
     /// Binds an arithmetic, bitwise or concatenation operator.
-    pub(super) fn arithmetic(&mut self, symbol: &str, left: Typed, right: Typed) -> SqlResult<Typed> {
+    pub(super) fn arithmetic(
+        &mut self,
+        symbol: &str,
+        left: TypedExpr,
+        right: TypedExpr,
+    ) -> SqlResult<TypedExpr> {
         if symbol == "||" {
             return self.concatenation(left, right);
         }
@@ -277,26 +305,30 @@ impl Binder<'_> {
             return self.operator(symbol, vec![left, right]);
         }
         let none = self.no_operator(symbol, left.ty, right.ty);
-        let (left, right) = self.settle_one(left, right)?;
+        let (left, right) = self.resolve_unknown_operand(left, right)?;
         let Some(ty) = number_type(left.ty, right.ty) else { return Err(none) };
         let Some(operator) = arith::binary(symbol, ty) else { return Err(none) };
         let (left, right) = (convert(left, ty, false).expr, convert(right, ty, false).expr);
-        Ok(Typed::new(Expr::Binary(operator, Box::new((left, right))), ty))
+        Ok(TypedExpr::new(Expr::Binary(operator, Box::new((left, right))), ty))
     }
 
     pub(super) fn no_operator(&self, symbol: &str, a: SqlType, b: SqlType) -> SqlError {
-        let message = format!("operator does not exist: {} {symbol} {}", self.shown(a), self.shown(b));
+        let message = format!(
+            "operator does not exist: {} {symbol} {}",
+            self.type_display_name(a),
+            self.type_display_name(b)
+        );
         SqlError::new(sqlstate::UNDEFINED_FUNCTION, message).hint(
             "No operator matches the given name and argument types. You might need to add explicit type casts.",
         )
     }
 
     /// Binds `||` for two strings, a string and any other value, or a type with its own concatenation operator.
-    fn concatenation(&mut self, left: Typed, right: Typed) -> SqlResult<Typed> {
+    fn concatenation(&mut self, left: TypedExpr, right: TypedExpr) -> SqlResult<TypedExpr> {
         let known = if left.ty.oid == oids::UNKNOWN { right.ty } else { left.ty };
         let is_alike = |ty: SqlType| ty.oid == known.oid || ty.oid == oids::UNKNOWN;
         let is_bits = |ty: SqlType| matches!(ty.oid, oids::BIT | oids::VARBIT);
-        let has_own = is_alike(left.ty) && is_alike(right.ty) && functions::pairs("||", known);
+        let has_own = is_alike(left.ty) && is_alike(right.ty) && functions::has_binary_overload("||", known);
         if left.ty.is_array() || right.ty.is_array() || is_bits(left.ty) || is_bits(right.ty) || has_own {
             return self.operator("||", vec![left, right]);
         }
@@ -304,23 +336,23 @@ impl Binder<'_> {
             let left = self.coerce(left, SqlType::BYTEA, Context::Implicit)?;
             let right = self.coerce(right, SqlType::BYTEA, Context::Implicit)?;
             let expr = Expr::Binary(&arith::CONCAT, Box::new((left.expr, right.expr)));
-            return Ok(Typed::new(expr, SqlType::BYTEA));
+            return Ok(TypedExpr::new(expr, SqlType::BYTEA));
         }
         let stringy = |ty: SqlType| ty.is_string() || ty.oid == oids::UNKNOWN;
         if !stringy(left.ty) && !stringy(right.ty) {
             return self.operator("||", vec![left, right]);
         }
-        let collated = self.together([&left, &right])?;
+        let collated = self.common_collation([&left, &right])?;
         let left = self.coerce(left, SqlType::TEXT, Context::Assignment)?;
         let right = self.coerce(right, SqlType::TEXT, Context::Assignment)?;
         let both = Expr::Binary(&arith::CONCAT, Box::new((left.expr, right.expr)));
-        Ok(Typed::new(both, SqlType::TEXT).collated(collated))
+        Ok(TypedExpr::new(both, SqlType::TEXT).collated(collated))
     }
 }
 
 /// Builds a call node with `args` placeholder arguments, for resolving a call whose arguments are already bound.
-pub(super) fn call_with(name: ast::ObjectName, args: usize) -> ast::FunctionCall {
-    let at = ast::At(0);
+pub(super) fn placeholder_call(name: ast::ObjectName, args: usize) -> ast::FunctionCall {
+    let at = ast::SourcePosition(0);
     let null = ast::Expr { kind: ExprKind::Literal(ast::Literal::Null), at };
     ast::FunctionCall {
         name,

@@ -2,31 +2,31 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Partitions, Places, TableInfo, same_columns};
+use sextant_catalog::{PartitionColumnMap, Partitions, TableInfo, is_identity_mapping};
 use sextant_parser::ast;
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::rel::Rel;
-use super::rules::{Above, Membership, Rules};
+use super::rules::{PartitionAncestor, PartitionConstraint, RowConstraints};
 use super::{Binder, Scope};
 use crate::expr::Expr;
 use crate::expr::cast::Context;
 
 /// The leaf tables that store the rows of a statement's target table.
 #[derive(Debug)]
-pub struct Leaves {
+pub struct LeafTables {
     pub partitions: Option<Arc<Partitions>>,
     /// The bounds of a partitioned table that is itself a partition.
-    pub above: Option<Membership>,
+    pub partition_constraint: Option<PartitionConstraint>,
     /// Each leaf table, with its row constraints and the positions of the target's columns in it.
-    pub tables: Vec<(Arc<TableInfo>, Rules, Places)>,
+    pub tables: Vec<(Arc<TableInfo>, RowConstraints, PartitionColumnMap)>,
 }
 
 impl Binder<'_> {
     /// Builds a scan of all partitions, using `read` to scan each leaf. With `marks`, the row ID and the leaf's OID follow the
     /// columns.
-    pub(super) fn all_parts(
+    pub(super) fn scan_partitions(
         &mut self,
         of: &Arc<Partitions>,
         lock: TableLock,
@@ -37,14 +37,14 @@ impl Binder<'_> {
         for part in &of.parts {
             self.tables.push((part.table.oid, lock));
             let own = part.table.columns.len();
-            let (rel, oid) = match &part.below {
-                Some(below) => (self.all_parts(below, lock, marks, read), Expr::Column(own + 1)),
+            let (rel, oid) = match &part.subpartitions {
+                Some(below) => (self.scan_partitions(below, lock, marks, read), Expr::Column(own + 1)),
                 None => {
                     let oid = i64::from(part.table.oid);
                     (read(part.table.clone()), Expr::Const(Datum::Int8(oid)))
                 }
             };
-            if !marks && same_columns(&part.columns, own) {
+            if !marks && is_identity_mapping(&part.columns, own) {
                 inputs.push(rel);
                 continue;
             }
@@ -61,13 +61,17 @@ impl Binder<'_> {
 
     /// Collects the leaf tables that a write may modify. A row routed through a partitioned table needs no check of the leaf's
     /// bounds.
-    pub fn leaves(&mut self, table: &Arc<TableInfo>, parts: Option<Arc<Partitions>>) -> SqlResult<Leaves> {
+    pub fn leaves(
+        &mut self,
+        table: &Arc<TableInfo>,
+        parts: Option<Arc<Partitions>>,
+    ) -> SqlResult<LeafTables> {
         let Some(partitions) = parts else {
             let own = (0..table.columns.len()).map(Some).collect();
-            return Ok(Leaves {
+            return Ok(LeafTables {
                 partitions: None,
-                above: None,
-                tables: vec![(table.clone(), self.rules(table)?, own)],
+                partition_constraint: None,
+                tables: vec![(table.clone(), self.row_constraints(table)?, own)],
             });
         };
         let mut tables = Vec::new();
@@ -76,40 +80,44 @@ impl Binder<'_> {
             let rules = self.rules_without_bound(&leaf)?;
             tables.push((leaf, rules, columns));
         }
-        Ok(Leaves { partitions: Some(partitions), above: self.membership(table), tables })
+        Ok(LeafTables {
+            partitions: Some(partitions),
+            partition_constraint: self.partition_constraint(table),
+            tables,
+        })
     }
 
     /// Evaluates one value of a partition bound.
     pub fn bound_value(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<Datum> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(value, &Scope::default())?;
-        self.refuse_outside(subqueries, &typed.expr, "partition bound")?;
+        self.reject_subqueries_and_params(subqueries, &typed.expr, "partition bound")?;
         let typed = self.coerce(typed, ty, Context::Assignment)?;
         let cx = self.eval_cx();
         Ok(typed.expr.eval(&[], &cx)?.into_owned())
     }
 }
 
-impl Rules {
+impl RowConstraints {
     /// Whether a row satisfies the table's partition constraint. Always true if the table is not a partition.
-    pub fn has_place(&self, row: &[Datum]) -> SqlResult<bool> {
+    pub fn satisfies_partition_bounds(&self, row: &[Datum]) -> SqlResult<bool> {
         self.partition.as_ref().map_or(Ok(true), |membership| membership.admits(row))
     }
 
     /// Returns the topmost partitioned ancestor that `counts` accepts.
-    pub fn top(&self, counts: impl Fn(&TableInfo) -> bool) -> Option<&Above> {
-        let Membership(levels) = self.partition.as_ref()?;
+    pub fn topmost_ancestor(&self, counts: impl Fn(&TableInfo) -> bool) -> Option<&PartitionAncestor> {
+        let PartitionConstraint(levels) = self.partition.as_ref()?;
         levels.iter().rfind(|level| counts(&level.0.table))
     }
 
     /// Routes a row from the topmost ancestor that `counts` accepts. Returns the leaf's OID and the row in the leaf's column
     /// order.
-    pub fn place(
+    pub fn route_from_ancestor(
         &self,
         row: &[Datum],
         counts: impl Fn(&TableInfo) -> bool,
     ) -> SqlResult<Option<(u32, Vec<Datum>)>> {
-        let Some((top, _, places)) = self.top(counts) else { return Ok(None) };
+        let Some((top, _, places)) = self.topmost_ancestor(counts) else { return Ok(None) };
         let shared = above(places, row);
         let leaf = top.leaf(&shared)?;
         let columns = top.leaves().into_iter().find(|(table, _)| table.oid == leaf.oid);
@@ -123,7 +131,7 @@ impl Rules {
     }
 }
 
-impl Membership {
+impl PartitionConstraint {
     /// Whether a row is within the partition bounds at every level.
     pub fn admits(&self, row: &[Datum]) -> SqlResult<bool> {
         for (partitions, own, places) in &self.0 {

@@ -13,9 +13,9 @@ use sextant_parser::ast;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::rel::Rel;
-use super::uses::WayThrough;
-use super::view::Target;
-use super::{Binder, Notes, Scope};
+use super::uses::WritePath;
+use super::view::DmlTarget;
+use super::{Binder, DeparseNotes, Scope};
 use crate::expr::Expr;
 
 /// A policy condition that a row must satisfy, over the table's columns.
@@ -28,7 +28,7 @@ pub struct PolicyCheck {
 
 /// The row-level security checks of a data-modifying statement.
 #[derive(Debug, Default)]
-pub struct Guards {
+pub struct RowSecurityChecks {
     /// Checks on inserted rows.
     pub inserted: Vec<PolicyCheck>,
     /// Checks on the new versions of updated rows.
@@ -39,7 +39,7 @@ pub struct Guards {
     pub to_delete: Vec<PolicyCheck>,
 }
 
-impl Guards {
+impl RowSecurityChecks {
     /// Appends the columns that the checks reference to `columns`.
     pub fn columns(&self, columns: &mut Vec<usize>) {
         let all = [&self.inserted, &self.updated, &self.to_update, &self.to_delete];
@@ -100,7 +100,7 @@ impl Policies {
     }
 
     /// Appends the USING conditions that filter the existing rows for a command.
-    pub(super) fn seen(
+    pub(super) fn add_row_filters(
         &mut self,
         binder: &mut Binder<'_>,
         command: Command,
@@ -156,11 +156,11 @@ impl Policies {
 impl Binder<'_> {
     /// Returns the table's policies for the effective role, or `None` if row-level security does not apply.
     pub(super) fn policies(&self, table: &Arc<TableInfo>) -> SqlResult<Option<Policies>> {
-        let Some(role) = self.whose.filter(|_| table.security.enabled && !self.is_described) else {
+        let Some(role) = self.whose.filter(|_| table.security.enabled && !self.describe_only) else {
             return Ok(None);
         };
-        let Some(owns) = self.view.is_secured(table, role) else { return Ok(None) };
-        if !self.ctx.is_secured() {
+        let Some(owns) = self.view.row_security_applies(table, role) else { return Ok(None) };
+        if !self.ctx.row_security_enabled() {
             let message =
                 format!("query would be affected by row-level security policy for table \"{}\"", table.name);
             let error = SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message);
@@ -177,30 +177,35 @@ impl Binder<'_> {
     }
 
     /// Filters a scan to the rows that the effective role may see. Locked rows must also pass the UPDATE policies.
-    pub(super) fn visible(&mut self, rel: Rel, table: &Arc<TableInfo>, is_locked: bool) -> SqlResult<Rel> {
+    pub(super) fn apply_row_security(
+        &mut self,
+        rel: Rel,
+        table: &Arc<TableInfo>,
+        is_locked: bool,
+    ) -> SqlResult<Rel> {
         let Some(mut policies) = self.policies(table)? else { return Ok(rel) };
         let mut conditions = Vec::new();
         if is_locked {
-            policies.seen(self, Command::Update, &mut conditions)?;
+            policies.add_row_filters(self, Command::Update, &mut conditions)?;
         }
-        policies.seen(self, Command::Select, &mut conditions)?;
+        policies.add_row_filters(self, Command::Select, &mut conditions)?;
         Ok(match Expr::and(conditions) {
-            Some(condition) => Rel::Secured(Box::new(rel), condition),
+            Some(condition) => Rel::SecurityBarrier(Box::new(rel), condition),
             None => rel,
         })
     }
 
     /// Binds the policy checks of an INSERT. `updates` is set for ON CONFLICT DO UPDATE. If the statement reads the rows that it
     /// writes, they must also pass the SELECT policies.
-    pub(super) fn guard_insert(
+    pub(super) fn insert_policy_checks(
         &mut self,
         table: &Arc<TableInfo>,
-        way: &WayThrough,
+        way: &WritePath,
         updates: bool,
-    ) -> SqlResult<Guards> {
-        let mut guards = Guards::default();
+    ) -> SqlResult<RowSecurityChecks> {
+        let mut guards = RowSecurityChecks::default();
         let Some(mut policies) = self.policies(table)? else { return Ok(guards) };
-        let reads = self.is_read(way);
+        let reads = self.reads_target(way);
         policies.checks(self, Command::Insert, true, &mut guards.inserted)?;
         if reads {
             policies.checks(self, Command::Select, false, &mut guards.inserted)?;
@@ -215,7 +220,12 @@ impl Binder<'_> {
         Ok(guards)
     }
 
-    fn guard_updated(&mut self, policies: &mut Policies, reads: bool, guards: &mut Guards) -> SqlResult<()> {
+    fn guard_updated(
+        &mut self,
+        policies: &mut Policies,
+        reads: bool,
+        guards: &mut RowSecurityChecks,
+    ) -> SqlResult<()> {
         policies.checks(self, Command::Update, true, &mut guards.updated)?;
         if reads {
             policies.checks(self, Command::Select, false, &mut guards.updated)?;
@@ -227,15 +237,15 @@ impl Binder<'_> {
     fn guard_change(
         &mut self,
         table: &Arc<TableInfo>,
-        way: &WayThrough,
+        way: &WritePath,
         command: Command,
-    ) -> SqlResult<(Vec<Expr>, Guards)> {
-        let (mut found, mut guards) = (Vec::new(), Guards::default());
+    ) -> SqlResult<(Vec<Expr>, RowSecurityChecks)> {
+        let (mut found, mut guards) = (Vec::new(), RowSecurityChecks::default());
         let Some(mut policies) = self.policies(table)? else { return Ok((found, guards)) };
-        let reads = self.is_read(way);
-        policies.seen(self, command, &mut found)?;
+        let reads = self.reads_target(way);
+        policies.add_row_filters(self, command, &mut found)?;
         if reads {
-            policies.seen(self, Command::Select, &mut found)?;
+            policies.add_row_filters(self, Command::Select, &mut found)?;
         }
         if command == Command::Update {
             self.guard_updated(&mut policies, reads, &mut guards)?;
@@ -244,16 +254,20 @@ impl Binder<'_> {
     }
 
     /// Binds the policies of an UPDATE or DELETE. Stores the row filters in `target` and returns the checks.
-    pub(super) fn guard_target(&mut self, target: &mut Target, command: Command) -> SqlResult<Guards> {
-        let (table, way) = (&target.table, &target.way);
+    pub(super) fn apply_target_policies(
+        &mut self,
+        target: &mut DmlTarget,
+        command: Command,
+    ) -> SqlResult<RowSecurityChecks> {
+        let (table, way) = (&target.table, &target.write_path);
         let (seen, guards) =
-            self.with_rights_of(target.whose, |binder| binder.guard_change(table, way, command))?;
-        target.seen = seen;
+            self.with_privileges_of(target.whose, |binder| binder.guard_change(table, way, command))?;
+        target.policy_filters = seen;
         Ok(guards)
     }
 
     /// Rejects COPY FROM into a table to which row-level security applies.
-    pub fn refuse_secured(&self, table: &Arc<TableInfo>) -> SqlResult<()> {
+    pub fn reject_copy_with_row_security(&self, table: &Arc<TableInfo>) -> SqlResult<()> {
         if self.policies(table)?.is_none() {
             return Ok(());
         }
@@ -263,10 +277,13 @@ impl Binder<'_> {
 
     /// Binds the row filters and checks of a MERGE. The action is chosen only after a row is found, so a row that is visible but
     /// may not be modified raises an error.
-    pub(super) fn guard_merge(&mut self, table: &Arc<TableInfo>) -> SqlResult<(Vec<Expr>, Guards)> {
-        let (mut found, mut guards) = (Vec::new(), Guards::default());
+    pub(super) fn merge_policy_checks(
+        &mut self,
+        table: &Arc<TableInfo>,
+    ) -> SqlResult<(Vec<Expr>, RowSecurityChecks)> {
+        let (mut found, mut guards) = (Vec::new(), RowSecurityChecks::default());
         let Some(mut policies) = self.policies(table)? else { return Ok((found, guards)) };
-        policies.seen(self, Command::Select, &mut found)?;
+        policies.add_row_filters(self, Command::Select, &mut found)?;
         policies.checks(self, Command::Update, false, &mut guards.to_update)?;
         policies.checks(self, Command::Delete, false, &mut guards.to_delete)?;
         policies.checks(self, Command::Insert, true, &mut guards.inserted)?;
@@ -285,9 +302,9 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
         let (expr, shown) = condition.definition.condition()?;
-        self.by_definition(condition, |binder| {
+        self.with_recorded_names(condition, |binder| {
             let mut scope = Scope::of_table(table, shown);
-            binder.freeze(table.oid, &mut scope);
+            binder.apply_recorded_column_names(table.oid, &mut scope);
             // A policy needs no column privileges on its own table.
             scope.columns.iter_mut().for_each(|column| column.attnum = 0);
             let typed = binder.expr(expr, &scope)?;
@@ -301,11 +318,11 @@ impl Binder<'_> {
         table: &Arc<TableInfo>,
         condition: &PolicyCondition,
         expr: &ast::Expr,
-    ) -> SqlResult<(Notes, Vec<(String, SqlType)>)> {
+    ) -> SqlResult<(DeparseNotes, Vec<(String, SqlType)>)> {
         let mut scope = Scope::of_table(table, condition.definition.condition()?.1);
-        let notes = self.with_rights_of(None, |binder| {
-            binder.by_definition(condition, |binder| {
-                binder.freeze(table.oid, &mut scope);
+        let notes = self.with_privileges_of(None, |binder| {
+            binder.with_recorded_names(condition, |binder| {
+                binder.apply_recorded_column_names(table.oid, &mut scope);
                 binder.notes_of_expression(expr, &scope)
             })
         })?;
@@ -321,10 +338,10 @@ impl Binder<'_> {
         let scope = Scope::of_table(table, &table.name);
         self.no_aggregate = "aggregate functions are not allowed in policy expressions";
         self.no_sets = "set-returning functions are not allowed in policy expressions";
-        let (_, meant) = self.noting_meant(|binder| {
+        let (_, meant) = self.recording_dependencies(|binder| {
             binder.note_relation(None, &table.name, &Relation::Table(table.clone()));
             let why = "window functions are not allowed in policy expressions";
-            binder.with_rights_of(None, |binder| {
+            binder.with_privileges_of(None, |binder| {
                 binder.without_windows(why, |binder| {
                     let typed = binder.expr(expr, &scope)?;
                     binder.condition(typed, "POLICY")
@@ -347,6 +364,9 @@ impl Binder<'_> {
             locking: Vec::new(),
             at: expr.at,
         };
-        ViewDefinition::new(&self.spellings.clone().unwrap_or_default().respelled(&query), meant)
+        ViewDefinition::new(
+            &self.spellings.clone().unwrap_or_default().with_normalized_literals(&query),
+            meant,
+        )
     }
 }

@@ -5,7 +5,7 @@ use sextant_parser::ast::{Elements, ExprKind, Matching, Quantified};
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::operator::{is_integer, symbol_of};
-use super::{Binder, Scope, Typed};
+use super::{Binder, Scope, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Call, Comparison, Expr, Function, ListId, Quantified as QuantifiedExpr};
 use crate::functions::{ILIKE, LIKE, MATCH, MATCH_ANY_CASE, common_type};
@@ -13,17 +13,17 @@ use crate::functions::{ILIKE, LIKE, MATCH, MATCH_ANY_CASE, common_type};
 impl Binder<'_> {
     /// Binds a predicate expression. Any expression kind that is not implemented gets an error that names it.
     #[inline(never)]
-    pub(super) fn predicate(&mut self, kind: &ExprKind, scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn predicate(&mut self, kind: &ExprKind, scope: &Scope) -> SqlResult<TypedExpr> {
         match kind {
             ExprKind::IsNull { arg, negated } => {
                 let typed = self.expr(arg, scope)?;
-                let typed = self.known(typed)?;
+                let typed = self.unknown_to_text(typed)?;
                 Ok(condition(Expr::IsNull(*negated, Box::new(typed.expr))))
             }
             ExprKind::IsBool { arg, value, negated } => self.is_bool(arg, *value, *negated, scope),
             ExprKind::IsDistinct { left, right, negated } => {
                 let (a, b) = (self.expr(left, scope)?, self.expr(right, scope)?);
-                let (a, b, ty) = self.comparable("IS DISTINCT FROM", a, b)?;
+                let (a, b, ty) = self.coerce_for_comparison("IS DISTINCT FROM", a, b)?;
                 Ok(condition(Expr::Distinct(*negated, ty, Box::new((a, b)))))
             }
             ExprKind::InList { arg, list, negated } if matches!(arg.kind, ExprKind::Row { .. }) => {
@@ -51,7 +51,7 @@ impl Binder<'_> {
                 self.like_call(text, pattern, escape, *negated, *matching == Matching::ILike)
             }
             ExprKind::Default => Err(SqlError::syntax("DEFAULT is not allowed in this context")),
-            other => Err(SqlError::unsupported(rare(other))),
+            other => Err(SqlError::unsupported(unsupported_expression_name(other))),
         }
     }
 
@@ -61,7 +61,7 @@ impl Binder<'_> {
         wanted: Option<bool>,
         negated: bool,
         scope: &Scope,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let clause = match wanted {
             Some(true) => "IS TRUE",
             Some(false) => "IS FALSE",
@@ -82,7 +82,7 @@ impl Binder<'_> {
         list: &[ast::Expr],
         not: bool,
         scope: &Scope,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let needle = self.row_fields(needle, scope)?.unwrap_or_default();
         let mut ways = Vec::with_capacity(list.len());
         for item in list {
@@ -95,7 +95,12 @@ impl Binder<'_> {
         Ok(condition(if not { Expr::Not(Box::new(any)) } else { any }))
     }
 
-    fn in_list(&mut self, mut needle: Typed, mut items: Vec<Typed>, not: bool) -> SqlResult<Typed> {
+    fn in_list(
+        &mut self,
+        mut needle: TypedExpr,
+        mut items: Vec<TypedExpr>,
+        not: bool,
+    ) -> SqlResult<TypedExpr> {
         // An untyped left operand takes the type of the list.
         if needle.ty.oid == oids::UNKNOWN
             && let Some(known) = items.iter().find(|i| i.ty.oid != oids::UNKNOWN).map(|i| i.ty)
@@ -107,7 +112,7 @@ impl Binder<'_> {
                 || item.ty.oid == needle.ty.oid
                 || (is_integer(item.ty) && is_integer(needle.ty))
         });
-        let collation = self.together(std::iter::once(&needle).chain(&items))?.collation;
+        let collation = self.common_collation(std::iter::once(&needle).chain(&items))?.collation;
         let all_types: Vec<SqlType> = std::iter::once(&needle).chain(&items).map(|typed| typed.ty).collect();
         if !simple
             && items.len() > 1
@@ -132,7 +137,7 @@ impl Binder<'_> {
         let mut bound = Vec::with_capacity(items.len());
         let mut compare_as: Option<(Expr, SqlType)> = None;
         for item in items {
-            let (a, b, ty) = self.comparable("=", needle.clone(), item)?;
+            let (a, b, ty) = self.coerce_for_comparison("=", needle.clone(), item)?;
             bound.push(b);
             let wider = compare_as.as_ref().is_none_or(|(_, old)| old.len() < ty.len());
             if wider {
@@ -140,13 +145,13 @@ impl Binder<'_> {
             }
         }
         let (needle, ty) = compare_as.ok_or_else(|| SqlError::internal("an empty IN list"))?;
-        let ty = self.told_apart(ty.with_collation(collation))?;
+        let ty = self.equality_type(ty.with_collation(collation))?;
         Ok(condition(Expr::In(Box::new(needle), bound.into(), ty, not)))
     }
 
     /// Binds `left op ANY (...)` and `left op ALL (...)`. `= ANY` and `<> ALL` become IN and NOT IN, and an array constructor is
     /// expanded into its elements.
-    fn quantified(&mut self, comparison: &Quantified, scope: &Scope) -> SqlResult<Typed> {
+    fn quantified(&mut self, comparison: &Quantified, scope: &Scope) -> SqlResult<TypedExpr> {
         let Quantified { left, op, all, right } = comparison;
         let symbol = symbol_of(op)?;
         let is_in = match (symbol, all) {
@@ -157,14 +162,16 @@ impl Binder<'_> {
         let quantifier = if *all { "ALL" } else { "ANY" };
         match (right, is_in) {
             (Elements::Query(query), Some(not)) => self.in_subquery(left, query, not, scope),
-            (Elements::Query(query), None) => self.of_query((symbol, *all), left, query, scope),
+            (Elements::Query(query), None) => self.quantified_subquery((symbol, *all), left, query, scope),
             (Elements::Array(array), _) => {
                 let left = self.expr(left, scope)?;
                 let items = match Self::is_written_out(array) {
                     true => self.elements(array, scope)?.filter(|items| !items.is_empty()),
                     false => None,
                 };
-                let Some(items) = items else { return self.of_array(symbol, *all, left, array, scope) };
+                let Some(items) = items else {
+                    return self.quantified_array(symbol, *all, left, array, scope);
+                };
                 if let Some(not) = is_in {
                     return self.in_list(left, items, not);
                 }
@@ -179,14 +186,14 @@ impl Binder<'_> {
     }
 
     /// Binds `left op ANY (array)` or `ALL` for an array value that is evaluated at run time.
-    fn of_array(
+    fn quantified_array(
         &mut self,
         symbol: &str,
         all: bool,
-        left: Typed,
+        left: TypedExpr,
         array: &ast::Expr,
         scope: &Scope,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let mut array = self.expr(array, scope)?;
         if array.ty.oid == oids::UNKNOWN {
             let element = if left.ty.oid == oids::UNKNOWN { SqlType::TEXT } else { left.ty.plain() };
@@ -200,8 +207,8 @@ impl Binder<'_> {
             oids::UNKNOWN => self.coerce(left, element.plain(), Context::Implicit)?,
             _ => left,
         };
-        let one = Typed { expr: Expr::Column(0), ..left.clone() };
-        let other = Typed { expr: Expr::Column(1), ty: element.plain(), ..array.clone() };
+        let one = TypedExpr { expr: Expr::Column(0), ..left.clone() };
+        let other = TypedExpr { expr: Expr::Column(1), ty: element.plain(), ..array.clone() };
         let test = self.binary(symbol, one, other)?;
         let test = self.condition(test, "ANY/ALL")?;
         let of = QuantifiedExpr { id: ListId::new(), all, left: left.expr, array: array.expr, test };
@@ -217,7 +224,7 @@ impl Binder<'_> {
     }
 
     /// Binds the elements of an array constructor: `ARRAY[a, b]` or `ARRAY[a, b]::text[]`.
-    fn elements(&mut self, array: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<Typed>>> {
+    fn elements(&mut self, array: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<TypedExpr>>> {
         match &array.kind {
             ExprKind::Array(items) if !items.iter().any(|item| matches!(item.kind, ExprKind::Array(_))) => {
                 self.exprs(items, scope).map(Some)
@@ -228,7 +235,7 @@ impl Binder<'_> {
                 let of = self.type_named(&element)?;
                 let cast = |item| {
                     let typed = self.coerce(item, of.ty, Context::Explicit)?;
-                    self.value_of_declared(typed, of.user.as_deref())
+                    self.coerce_to_domain(typed, of.user.as_deref())
                 };
                 items.into_iter().map(cast).collect::<SqlResult<_>>().map(Some)
             }
@@ -238,12 +245,12 @@ impl Binder<'_> {
 
     fn between(
         &mut self,
-        value: Typed,
-        low: Typed,
-        high: Typed,
+        value: TypedExpr,
+        low: TypedExpr,
+        high: TypedExpr,
         symmetric: bool,
         not: bool,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         if symmetric {
             let one = self.between(value.clone(), low.clone(), high.clone(), false, not)?.expr;
             let other = self.between(value, high, low, false, not)?.expr;
@@ -258,12 +265,12 @@ impl Binder<'_> {
 
     pub(super) fn like_call(
         &mut self,
-        text: Typed,
-        pattern: Typed,
-        escape: Option<Typed>,
+        text: TypedExpr,
+        pattern: TypedExpr,
+        escape: Option<TypedExpr>,
         not: bool,
         ignore_case: bool,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         if text.ty.oid == oids::BYTEA || pattern.ty.oid == oids::BYTEA {
             let args = [Some(text), Some(pattern), escape].into_iter().flatten().collect();
             let like = self.operator(if ignore_case { "~~*" } else { "~~" }, args)?.expr;
@@ -275,11 +282,11 @@ impl Binder<'_> {
 
     pub(super) fn regex_call(
         &mut self,
-        text: Typed,
-        pattern: Typed,
+        text: TypedExpr,
+        pattern: TypedExpr,
         not: bool,
         ignore_case: bool,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let ignore_case = ignore_case || text.ty.oid == oids::CITEXT;
         self.pattern_call(if ignore_case { &MATCH_ANY_CASE } else { &MATCH }, (text, pattern, None), not)
     }
@@ -287,9 +294,9 @@ impl Binder<'_> {
     fn pattern_call(
         &mut self,
         operator: &'static Function,
-        (text, pattern, escape): (Typed, Typed, Option<Typed>),
+        (text, pattern, escape): (TypedExpr, TypedExpr, Option<TypedExpr>),
         not: bool,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         if text.ty.is_enum() {
             let symbol = format!("{}{}", if not { "!" } else { "" }, operator.name);
             return Err(self.no_operator(&symbol, text.ty, pattern.ty));
@@ -306,18 +313,18 @@ impl Binder<'_> {
             args.push(self.coerce(arg, SqlType::TEXT, Context::Implicit)?.expr);
         }
         let types = vec![SqlType::TEXT; args.len()];
-        let call = Call { function: operator, args, types, result: SqlType::BOOL, spread: false };
+        let call = Call { function: operator, args, types, result: SqlType::BOOL, expands_variadic: false };
         let call = Expr::Call(Box::new(call));
         Ok(condition(if not { Expr::Not(Box::new(call)) } else { call }))
     }
 }
 
-fn condition(expr: Expr) -> Typed {
-    Typed::new(expr, SqlType::BOOL)
+fn condition(expr: Expr) -> TypedExpr {
+    TypedExpr::new(expr, SqlType::BOOL)
 }
 
 /// Returns the name of an unimplemented expression kind, for the error message.
-fn rare(kind: &ExprKind) -> &'static str {
+fn unsupported_expression_name(kind: &ExprKind) -> &'static str {
     match kind {
         ExprKind::AllFields(_) => "all fields of a composite value",
         ExprKind::CurrentOf(_) => "WHERE CURRENT OF",

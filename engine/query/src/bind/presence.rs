@@ -62,7 +62,7 @@ impl Binder<'_> {
         tables.dedup();
         tables.retain(|table| {
             self.whole_rows.contains(table)
-                && !scope.left_out.contains(table)
+                && !scope.nullable_tables.contains(table)
                 && !scope.columns.iter().any(|column| column.table == *table && is_never_null(column))
         });
         if tables.is_empty() {

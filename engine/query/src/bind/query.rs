@@ -4,11 +4,11 @@ use sextant_parser::ast;
 use sextant_parser::ast::QueryBody;
 use sextant_values::{SqlError, SqlResult};
 
-use super::from::of_columns;
+use super::from::scope_from_columns;
 use super::locking::{Locks, spelled};
 use super::rel::Rel;
-use super::select::{Output, Tail, key_order, ordered_by, place, sort_key};
-use super::{Binder, BoundQuery, Typed};
+use super::select::{Output, TrailingClauses, find_or_add_output, key_order, ordered_by, sort_key};
+use super::{Binder, BoundQuery, TypedExpr};
 use crate::expr::Expr;
 
 impl Binder<'_> {
@@ -17,18 +17,18 @@ impl Binder<'_> {
     }
 
     /// Binds the query of a cursor. Where possible, the IDs of the underlying table rows follow the output columns.
-    pub fn query_with_places(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
+    pub fn cursor_query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
         let QueryBody::Select(select) = &query.body else { return self.query(query) };
         self.note_whole_rows(query);
         self.with(query.with.as_ref(), |binder| {
-            let tail = Tail::of(query)?;
+            let tail = TrailingClauses::of(query)?;
             let locks = Locks::of_select(&query.locking, select, !tail.order.is_empty())?;
-            binder.select(select, &tail, &locks.with_places())
+            binder.select(select, &tail, &locks.with_cursor_row_ids())
         })
     }
 
     /// Binds a query but leaves untyped literals and parameters in its select list as type unknown, for the caller to resolve.
-    pub(super) fn open_query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
+    pub(super) fn query_with_unknowns(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
         self.with(query.with.as_ref(), |binder| binder.open_body(query, true))
     }
 
@@ -37,7 +37,7 @@ impl Binder<'_> {
     }
 
     fn open_body(&mut self, query: &ast::Query, open: bool) -> SqlResult<BoundQuery> {
-        let tail = Tail { open, ..Tail::of(query)? };
+        let tail = TrailingClauses { open, ..TrailingClauses::of(query)? };
         if let QueryBody::Select(select) = &query.body {
             self.note_whole_rows(query);
             let locks = Locks::of_select(&query.locking, select, !tail.order.is_empty())?;
@@ -56,28 +56,33 @@ impl Binder<'_> {
     }
 
     /// Binds the ORDER BY and LIMIT of a set operation or VALUES, which can reference only the output columns.
-    fn tail(&mut self, bound: BoundQuery, tail: &Tail<'_>, is_values: bool) -> SqlResult<BoundQuery> {
+    fn tail(
+        &mut self,
+        bound: BoundQuery,
+        tail: &TrailingClauses<'_>,
+        is_values: bool,
+    ) -> SqlResult<BoundQuery> {
         let mut outputs: Vec<Output> = bound
             .columns
             .iter()
             .enumerate()
-            .map(|(n, c)| Output { typed: Typed::new(Expr::Column(n), c.ty), name: c.name.clone() })
+            .map(|(n, c)| Output { typed: TypedExpr::new(Expr::Column(n), c.ty), name: c.name.clone() })
             .collect();
         let shown = outputs.len();
-        let scope = of_columns(&bound.columns, "");
+        let scope = scope_from_columns(&bound.columns, "");
         let mut keys = Vec::new();
         for item in tail.order {
             let (n, ty) = match self.output_reference(&item.value, &outputs[..shown], "ORDER BY")? {
                 Some(n) => (n, outputs[n].typed.ty),
                 None if is_values => {
                     let typed = self.expr(&item.value, &scope)?;
-                    let typed = self.known(typed)?;
+                    let typed = self.unknown_to_text(typed)?;
                     let ty = typed.ty;
-                    (place(typed, &mut outputs), ty)
+                    (find_or_add_output(typed, &mut outputs), ty)
                 }
-                None => return Err(self.placed(only_columns(), item.value.at)),
+                None => return Err(self.with_position(only_columns(), item.value.at)),
             };
-            let ty = self.ordered(ty).map_err(|error| self.placed(error, item.value.at))?;
+            let ty = self.comparison_type(ty).map_err(|error| self.with_position(error, item.value.at))?;
             keys.push(sort_key(n, ordered_by(item, ty), key_order(item)?));
         }
         let mut rel = bound.rel;

@@ -10,7 +10,7 @@ use sextant_parser::ast::{CommonTable, ExprKind, FromItem, QueryBody, SetOperato
 use sextant_parser::{ast, parse_query};
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
-use super::from::{of_columns, renamed};
+use super::from::{renamed, scope_from_columns};
 use super::rel::{Rel, WorkingTable};
 use super::set::is_bare;
 use super::with::INVALID_RECURSION;
@@ -18,7 +18,7 @@ use super::{Binder, BoundQuery};
 use crate::expr::Expr;
 
 /// The non-recursive (`base`) and recursive (`step`) terms of a recursive query.
-struct Parts {
+struct RecursiveTerms {
     base: ast::Query,
     step: ast::Query,
     all: bool,
@@ -32,7 +32,7 @@ impl Binder<'_> {
             if table.search.is_none() && table.cycle.is_none() {
                 return binder.recursive_parts(table, &table.columns, &parts);
             }
-            binder.apart_from_text(|binder| binder.searched(table, parts))
+            binder.without_source(|binder| binder.searched(table, parts))
         })
     }
 
@@ -40,7 +40,7 @@ impl Binder<'_> {
         &mut self,
         table: &CommonTable,
         names: &[String],
-        parts: &Parts,
+        parts: &RecursiveTerms,
     ) -> SqlResult<BoundQuery> {
         let base = |binder: &mut Self| binder.nested(|binder| binder.query(&parts.base));
         let mut base = self.within_recursion(&table.name, None, base)?;
@@ -51,9 +51,10 @@ impl Binder<'_> {
             .for_each(|column| column.ty = SqlType::RECORD);
         let types: Vec<SqlType> = base.columns.iter().map(|column| column.ty).collect();
         let working = Arc::new(WorkingTable { width: types.len() });
-        let (_, scope) = renamed((Rel::One, of_columns(&base.columns, &table.name)), &table.name, names)?;
+        let (_, scope) =
+            renamed((Rel::SingleRow, scope_from_columns(&base.columns, &table.name)), &table.name, names)?;
         let step = self.within_recursion(&table.name, Some((working.clone(), scope)), |binder| {
-            binder.part(&parts.step)
+            binder.set_operation_branch(&parts.step)
         })?;
         let BoundQuery { rel, columns } = self.set_operation(SetOperator::Union, parts.all, base, step)?;
         for (n, (column, ty)) in columns.iter().zip(&types).enumerate() {
@@ -62,8 +63,8 @@ impl Binder<'_> {
                     "recursive query \"{}\" column {} has type {} in non-recursive term but type {} overall",
                     table.name,
                     n + 1,
-                    self.shown(*ty),
-                    self.shown(column.ty)
+                    self.type_display_name(*ty),
+                    self.type_display_name(column.ty)
                 );
                 return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
                     .hint("Cast the output of the non-recursive term to the correct type."));
@@ -90,14 +91,14 @@ impl Binder<'_> {
     }
 
     /// Binds a recursive query that has a SEARCH or CYCLE clause.
-    fn searched(&mut self, table: &CommonTable, parts: Parts) -> SqlResult<BoundQuery> {
+    fn searched(&mut self, table: &CommonTable, parts: RecursiveTerms) -> SqlResult<BoundQuery> {
         let subqueries = self.subqueries.len();
         let columns = self.nested(|binder| binder.query(&parts.base))?.columns;
         // The non-recursive term was bound only for its column names, so discard its subqueries.
         self.subqueries.truncate(subqueries);
         let mut names: Vec<String> = columns.into_iter().map(|column| column.name).collect();
         names.iter_mut().zip(&table.columns).for_each(|(name, given)| name.clone_from(given));
-        let added = Added::of(table, &names)?;
+        let added = SearchCycleColumns::of(table, &names)?;
         let visible = names.len() + added.visible();
         let parts = added.put(&table.name, &names, parts)?;
         names.extend(added.names());
@@ -109,7 +110,7 @@ impl Binder<'_> {
 }
 
 /// The columns that SEARCH and CYCLE add.
-struct Added {
+struct SearchCycleColumns {
     /// The sequence column's name, whether the search is breadth-first, and the BY columns.
     search: Option<(String, bool, Vec<String>)>,
     cycle: Option<Cycle>,
@@ -126,8 +127,8 @@ struct Cycle {
 /// The name of the hidden column that holds a row's recursion depth.
 const DEPTH: &str = "depth of the row";
 
-impl Added {
-    fn of(table: &CommonTable, names: &[String]) -> SqlResult<Added> {
+impl SearchCycleColumns {
+    fn of(table: &CommonTable, names: &[String]) -> SqlResult<SearchCycleColumns> {
         let check = |columns: &[String], clause: &str| match columns.iter().find(|c| !names.contains(c)) {
             Some(missing) => {
                 let message = format!("{clause} column \"{missing}\" not in WITH query column list");
@@ -152,7 +153,7 @@ impl Added {
                 None => ("true".to_owned(), "false".to_owned()),
             },
         });
-        Ok(Added { search, cycle })
+        Ok(SearchCycleColumns { search, cycle })
     }
 
     fn visible(&self) -> usize {
@@ -166,8 +167,8 @@ impl Added {
     }
 
     /// Rewrites both terms to compute the added columns.
-    fn put(&self, table: &str, names: &[String], parts: Parts) -> SqlResult<Parts> {
-        let Parts { base, mut step, all } = parts;
+    fn put(&self, table: &str, names: &[String], parts: RecursiveTerms) -> SqlResult<RecursiveTerms> {
+        let RecursiveTerms { base, mut step, all } = parts;
         let row = |columns: &[String]| {
             let columns: Vec<String> = columns.iter().map(|name| format!("x.{}", quoted(name))).collect();
             columns.join(", ")
@@ -202,7 +203,7 @@ impl Added {
             all_names(&self.names())
         );
         let parse = |text: &str| parse_query(text).map_err(|error| SqlError::syntax(error.to_string()));
-        Ok(Parts { base: parse(&base)?, step: parse(&next)?, all })
+        Ok(RecursiveTerms { base: parse(&base)?, step: parse(&next)?, all })
     }
 
     /// Makes the recursive term output the added columns of its input row, and skip input rows that close a cycle.
@@ -242,7 +243,7 @@ fn name_in(item: &FromItem, table: &str) -> Option<String> {
     }
 }
 
-fn parts(name: &str, query: &ast::Query) -> SqlResult<Parts> {
+fn parts(name: &str, query: &ast::Query) -> SqlResult<RecursiveTerms> {
     let wrong = || {
         let message = format!(
             "recursive query \"{name}\" does not have the form non-recursive-term UNION [ALL] recursive-term"
@@ -265,7 +266,7 @@ fn parts(name: &str, query: &ast::Query) -> SqlResult<Parts> {
             at: query.at,
         },
     };
-    Ok(Parts { base, step: (*last.right).clone(), all: last.all })
+    Ok(RecursiveTerms { base, step: (*last.right).clone(), all: last.all })
 }
 
 /// Rejects ORDER BY, OFFSET, LIMIT and locking clauses on a recursive query.

@@ -8,9 +8,9 @@ use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType};
 
-use super::common::CommonQuery;
-use super::{AggregateCall, Frame, Windowing};
-use crate::expr::{Expr, RowsItem};
+use super::common::Cte;
+use super::{AggregateCall, Frame, WindowGroup};
+use crate::expr::{Expr, FunctionScanItem};
 use crate::system::SystemRelation;
 
 /// One key of a sort.
@@ -34,7 +34,7 @@ pub enum JoinKind {
 
 impl JoinKind {
     /// Whether the join outputs only the columns of its left input.
-    pub fn gives_left(self) -> bool {
+    pub fn outputs_left_only(self) -> bool {
         matches!(self, JoinKind::Semi | JoinKind::Anti)
     }
 }
@@ -63,12 +63,12 @@ pub struct LockMark {
     pub alias: String,
     /// The column that holds the row ID or the whole-row copy.
     pub column: usize,
-    pub of: Marked,
+    pub of: LockMarkKind,
 }
 
 /// How a marked row is fetched again.
 #[derive(Debug, Clone)]
-pub enum Marked {
+pub enum LockMarkKind {
     /// By row ID. Column `table` holds the OID of the row's table; if it is `None`, `tables` has a single entry under key 0.
     Rows {
         tables: BTreeMap<u32, Arc<TableInfo>>,
@@ -90,7 +90,7 @@ pub struct WorkingTable {
 #[derive(Debug, Clone)]
 pub enum Rel {
     /// One row without columns.
-    One,
+    SingleRow,
     /// A scan of all columns of a table.
     Table {
         table: Arc<TableInfo>,
@@ -102,21 +102,21 @@ pub enum Rel {
     /// Locks the table rows that make up each input row, and re-evaluates the input row if one was updated concurrently.
     Lock(Box<Rel>, Vec<LockMark>),
     /// A relation that cannot be locked but is joined with locked ones, and its alias. Its last column holds a whole-row copy.
-    Copied(Box<Rel>, String),
+    RowCopy(Box<Rel>, String),
     /// A VALUES list.
     Values {
         rows: Vec<Vec<Expr>>,
         width: usize,
     },
     /// Functions in FROM, evaluated in lockstep, with shorter results padded with NULL. The flag means WITH ORDINALITY.
-    Functions(Vec<RowsItem>, bool),
+    Functions(Vec<FunctionScanItem>, bool),
     /// Evaluates set-returning functions for each input row, and appends their values as columns.
-    ProjectSet(Box<Rel>, Vec<RowsItem>),
+    ProjectSet(Box<Rel>, Vec<FunctionScanItem>),
     /// A system catalog or system view.
     System(&'static SystemRelation),
     Filter(Box<Rel>, Expr),
     /// A security barrier: filters rows by the condition before any other expression may see them.
-    Secured(Box<Rel>, Expr),
+    SecurityBarrier(Box<Rel>, Expr),
     Project(Box<Rel>, Vec<Expr>),
     Join {
         kind: JoinKind,
@@ -133,7 +133,7 @@ pub enum Rel {
         on: Option<Expr>,
     },
     /// A scan of a CTE, with the values of its outer references.
-    Common(Arc<CommonQuery>, Vec<Expr>),
+    CteScan(Arc<Cte>, Vec<Expr>),
     /// A recursive UNION: returns the rows of `base`, then repeatedly evaluates `step` over the previous iteration's rows in
     /// `working`. `distinct` holds the column types if duplicates are removed.
     Recursive {
@@ -142,7 +142,7 @@ pub enum Rel {
         working: Arc<WorkingTable>,
         distinct: Option<Vec<SqlType>>,
     },
-    Working(Arc<WorkingTable>),
+    WorkTableScan(Arc<WorkingTable>),
     /// Groups by keys; the output is the keys, then the aggregates.
     Aggregate {
         input: Box<Rel>,
@@ -154,7 +154,7 @@ pub enum Rel {
     /// Computes window functions and appends one column for each. The input must already be sorted as the window requires.
     Window {
         input: Box<Rel>,
-        windowing: Windowing,
+        windowing: WindowGroup,
     },
     Sort(Box<Rel>, Vec<SortKey>),
     Limit {
@@ -163,7 +163,7 @@ pub enum Rel {
         offset: Option<Expr>,
     },
     /// FETCH ... WITH TIES: a limit that also returns the rows that tie with the last one on `keys`.
-    Ties {
+    LimitWithTies {
         input: Box<Rel>,
         keys: Vec<SortKey>,
         limit: Expr,
@@ -195,28 +195,28 @@ impl Rel {
     /// Returns the number of output columns.
     pub fn width(&self) -> usize {
         match self {
-            Rel::One => 0,
+            Rel::SingleRow => 0,
             Rel::Table { table, with_id, .. } => table.columns.len() + usize::from(*with_id),
             Rel::Values { width, .. } | Rel::Partitions { width, .. } => *width,
             Rel::Functions(items, ordinality) => {
-                items.iter().map(RowsItem::width).sum::<usize>() + usize::from(*ordinality)
+                items.iter().map(FunctionScanItem::width).sum::<usize>() + usize::from(*ordinality)
             }
             Rel::ProjectSet(input, sets) => input.width() + sets.len(),
             Rel::System(relation) => relation.columns.len(),
             Rel::Filter(input, _)
-            | Rel::Secured(input, _)
+            | Rel::SecurityBarrier(input, _)
             | Rel::Sort(input, _)
             | Rel::Lock(input, _)
-            | Rel::Copied(input, _)
+            | Rel::RowCopy(input, _)
             | Rel::Limit { input, .. }
-            | Rel::Ties { input, .. }
+            | Rel::LimitWithTies { input, .. }
             | Rel::Distinct(input, _)
             | Rel::DistinctOn(input, _) => input.width(),
             Rel::Project(_, exprs) => exprs.len(),
-            Rel::Join { kind, left, .. } if kind.gives_left() => left.width(),
+            Rel::Join { kind, left, .. } if kind.outputs_left_only() => left.width(),
             Rel::Join { left, right, .. } | Rel::Apply { left, right, .. } => left.width() + right.width(),
-            Rel::Common(query, _) => query.width,
-            Rel::Recursive { working, .. } | Rel::Working(working) => working.width,
+            Rel::CteScan(query, _) => query.width,
+            Rel::Recursive { working, .. } | Rel::WorkTableScan(working) => working.width,
             Rel::Aggregate { keys, calls, .. } => keys.len() + calls.len(),
             Rel::Window { input, windowing } => input.width() + windowing.calls.len(),
             Rel::Append(inputs) => inputs.first().map_or(0, Rel::width),
@@ -227,17 +227,18 @@ impl Rel {
     /// Calls `f` on each direct input.
     pub(crate) fn each_input(&self, f: &mut dyn FnMut(&Rel)) {
         match self {
-            Rel::One | Rel::Table { .. } | Rel::System(_) | Rel::Values { .. } | Rel::Functions(..) => {}
-            Rel::Working(_) | Rel::Common(..) => {}
+            Rel::SingleRow | Rel::Table { .. } | Rel::System(_) | Rel::Values { .. } | Rel::Functions(..) => {
+            }
+            Rel::WorkTableScan(_) | Rel::CteScan(..) => {}
             Rel::Filter(input, _)
-            | Rel::Secured(input, _)
+            | Rel::SecurityBarrier(input, _)
             | Rel::Project(input, _)
             | Rel::ProjectSet(input, _)
             | Rel::Sort(input, _)
             | Rel::Lock(input, _)
-            | Rel::Copied(input, _)
+            | Rel::RowCopy(input, _)
             | Rel::Limit { input, .. }
-            | Rel::Ties { input, .. }
+            | Rel::LimitWithTies { input, .. }
             | Rel::Aggregate { input, .. }
             | Rel::Window { input, .. }
             | Rel::Distinct(input, _)
@@ -263,8 +264,8 @@ impl Rel {
             Rel::Functions(items, _) | Rel::ProjectSet(_, items) => {
                 items.iter().flat_map(|item| item.source.exprs()).for_each(f);
             }
-            Rel::Filter(_, condition) | Rel::Secured(_, condition) => f(condition),
-            Rel::Project(_, exprs) | Rel::Common(_, exprs) => exprs.iter().for_each(f),
+            Rel::Filter(_, condition) | Rel::SecurityBarrier(_, condition) => f(condition),
+            Rel::Project(_, exprs) | Rel::CteScan(_, exprs) => exprs.iter().for_each(f),
             Rel::Join { on, .. } => on.iter().for_each(f),
             Rel::Apply { args, on, .. } => args.iter().chain(on).for_each(f),
             Rel::Aggregate { keys, calls, .. } => {
@@ -277,7 +278,7 @@ impl Rel {
             }
             Rel::Sort(_, keys) => keys.iter().for_each(|key| f(&key.expr)),
             Rel::Limit { limit, offset, .. } => limit.iter().chain(offset).for_each(f),
-            Rel::Ties { limit, offset, .. } => std::iter::once(limit).chain(offset).for_each(f),
+            Rel::LimitWithTies { limit, offset, .. } => std::iter::once(limit).chain(offset).for_each(f),
             Rel::DistinctOn(_, keys) => keys.iter().for_each(|(key, _)| f(key)),
             _ => {}
         }
@@ -285,10 +286,10 @@ impl Rel {
 
     /// Whether any expression in the tree passes `test`. Outer references on the right side of an `Apply` refer to that node's own
     /// arguments.
-    pub fn any(&self, test: &mut dyn FnMut(&Expr) -> bool) -> bool {
+    pub fn any_expr(&self, test: &mut dyn FnMut(&Expr) -> bool) -> bool {
         let mut found = false;
         self.each_expr(&mut |expr| found = found || test(expr));
-        self.each_input(&mut |input| found = found || input.any(test));
+        self.each_input(&mut |input| found = found || input.any_expr(test));
         found
     }
 
@@ -347,14 +348,14 @@ impl Rel {
             }
         };
         match self {
-            Rel::Working(table) => add(std::slice::from_ref(table)),
-            Rel::Common(query, _) => add(&query.working),
+            Rel::WorkTableScan(table) => add(std::slice::from_ref(table)),
+            Rel::CteScan(query, _) => add(&query.outer_working_tables),
             _ => {}
         }
         self.each_expr(&mut |expr| {
             expr.any(&mut |part| {
                 if let Expr::SubPlan(plan) = part {
-                    add(&plan.query.working);
+                    add(&plan.query.outer_working_tables);
                 }
                 false
             });

@@ -2,36 +2,38 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Definition, Names, PG_CATALOG, RoutineInfo, TEMPORARY, signature, stored_expr};
+use sextant_catalog::{
+    Definition, NameResolver, PG_CATALOG, RoutineInfo, TEMP_SCHEMA_PREFIX, signature, stored_expr,
+};
 use sextant_parser::ast;
 use sextant_parser::ast::{ColumnTarget, FunctionCall, ObjectName, PathStep, QueryBody};
 use sextant_parser::plpgsql::DataType;
-use sextant_values::functions::resolve::{Callable, Meaning, Unresolved, resolve};
+use sextant_values::functions::resolve::{Callable, PolymorphicTypes, Unresolved, resolve};
 use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::set::is_bare;
-use super::types::Declared;
-use super::variables::{Use, VariableType, Variables, find};
-use super::{Binder, MadeAggregate, Scope, Typed};
+use super::types::ResolvedType;
+use super::variables::{VariableType, VariableUse, Variables, find};
+use super::{Binder, Scope, TypedExpr, UserAggregate};
 use crate::expr::cast::Context;
-use crate::expr::{Callee, DomainRules, Expr, RoutineCall, RowsForm, RowsItem, RowsSource};
-use crate::routine_body::only_query;
+use crate::expr::{Callee, ColumnMapping, DomainRules, Expr, FunctionScanItem, RoutineCall, RowsSource};
+use crate::routine_body::body_as_query;
 use crate::{aggregates, functions};
 
 /// The maximum nesting depth of SQL functions that are bound as plain expressions.
-const DIRECT_MAX: usize = 12;
+const INLINE_DEPTH_MAX: usize = 12;
 
 /// The result of resolving a call against user-defined routines.
-pub(super) enum Called {
+pub(super) enum RoutineResolution {
     /// The chosen routine and its coerced arguments.
     Routine(Arc<Callee>, Vec<Expr>),
     /// No routine matched. Holds the arguments unchanged.
-    Other(Vec<Typed>),
+    Other(Vec<TypedExpr>),
 }
 
 /// A resolved call of a user-defined aggregate.
-pub(super) struct MadeCall {
-    pub(super) made: MadeAggregate,
+pub(super) struct UserAggregateCall {
+    pub(super) made: UserAggregate,
     pub(super) args: Vec<Expr>,
     pub(super) types: Vec<SqlType>,
     pub(super) result: SqlType,
@@ -106,12 +108,12 @@ impl Candidate {
 
 impl Binder<'_> {
     /// Returns the routines that a name may refer to, in search path order.
-    pub fn routines_called(&self, name: &ObjectName) -> Vec<Arc<RoutineInfo>> {
-        if let Some(oid) = stored_expr::routine_of_name(name) {
+    pub fn routines_by_name(&self, name: &ObjectName) -> Vec<Arc<RoutineInfo>> {
+        if let Some(oid) = stored_expr::routine_oid_in_name(name) {
             return self.view.routine(oid).cloned().into_iter().collect();
         }
         // A routine that a view calls may have been renamed since the view was created.
-        if let Some(meant) = self.meant_routines(name) {
+        if let Some(meant) = self.recorded_routines(name) {
             return meant;
         }
         let named = self.view.routines_named(name.name());
@@ -119,8 +121,9 @@ impl Binder<'_> {
             return Vec::new();
         }
         // Temporary functions must be schema-qualified, so that they cannot shadow other functions.
-        let is_temporary =
-            |one: &u32| self.view.namespace_name(*one).is_some_and(|schema| schema.starts_with(TEMPORARY));
+        let is_temporary = |one: &u32| {
+            self.view.namespace_name(*one).is_some_and(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX))
+        };
         let namespaces: Vec<u32> = match name.schema() {
             Some(schema) => self.view.namespace(self.ctx.schema(schema)).into_iter().collect(),
             None => self.ctx.path(&self.view).filter(|one| !is_temporary(one)).collect(),
@@ -138,13 +141,13 @@ impl Binder<'_> {
     }
 
     /// Returns the routines that a call may refer to. If the call uses aggregate syntax, only aggregates are returned.
-    pub(super) fn routines_meant(&self, call: &FunctionCall) -> SqlResult<Vec<Arc<RoutineInfo>>> {
+    pub(super) fn routine_candidates(&self, call: &FunctionCall) -> SqlResult<Vec<Arc<RoutineInfo>>> {
         let is_aggregates = call.over.is_some() || call.star || call.distinct || call.filter.is_some();
         if call.spelled.is_some() || !call.within_group.is_empty() {
             return Ok(Vec::new());
         }
-        let mut found = self.routines_called(&call.name);
-        if let Some(oid) = stored_expr::routine_of_name(&call.name).filter(|_| found.is_empty()) {
+        let mut found = self.routines_by_name(&call.name);
+        if let Some(oid) = stored_expr::routine_oid_in_name(&call.name).filter(|_| found.is_empty()) {
             return Err(SqlError::new(
                 sqlstate::UNDEFINED_FUNCTION,
                 format!("function with OID {oid} does not exist"),
@@ -160,7 +163,7 @@ impl Binder<'_> {
         if is_aggregates || !call.order_by.is_empty() {
             found.retain(|routine| routine.aggregate().is_some());
         }
-        if !aggregates::named(call.name.name()).is_empty() {
+        if !aggregates::overloads(call.name.name()).is_empty() {
             found.retain(|routine| Candidate::of(routine, call).is_some());
         }
         Ok(found)
@@ -174,15 +177,16 @@ impl Binder<'_> {
         routines: &[Arc<RoutineInfo>],
         scope: &Scope,
         by_call: bool,
-    ) -> SqlResult<Called> {
+    ) -> SqlResult<RoutineResolution> {
         let args = self.given_arguments(call, scope)?;
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let name = call.name.name();
         let is_systems = call.name.schema().is_none()
             && (functions::find(name, &given).is_ok_and(|found| is_exact(&found.types, &given))
-                || functions::find_rows(name, &given).is_ok_and(|found| is_exact(&found.types, &given)));
+                || functions::find_set_returning(name, &given)
+                    .is_ok_and(|found| is_exact(&found.types, &given)));
         if is_systems {
-            return Ok(Called::Other(args));
+            return Ok(RoutineResolution::Other(args));
         }
         self.routine_for(call, routines, args, by_call)
     }
@@ -192,9 +196,9 @@ impl Binder<'_> {
         &mut self,
         call: &FunctionCall,
         routines: &[Arc<RoutineInfo>],
-        args: Vec<Typed>,
+        args: Vec<TypedExpr>,
         by_call: bool,
-    ) -> SqlResult<Called> {
+    ) -> SqlResult<RoutineResolution> {
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let name = call.name.name();
         let functions = routines.iter().filter(|routine| routine.aggregate().is_none());
@@ -211,12 +215,12 @@ impl Binder<'_> {
         candidates.retain(|_| kept.next().unwrap_or(true));
         let chosen = match resolve(&candidates, &given) {
             Ok(chosen) => chosen,
-            Err(Unresolved::None) => return Ok(Called::Other(args)),
+            Err(Unresolved::None) => return Ok(RoutineResolution::Other(args)),
             Err(why) => return Err(self.unresolved(name, &given, why)),
         };
         let (candidate, types, result) = (chosen.function, chosen.types, chosen.result);
         if candidate.routine.is_procedure != by_call {
-            let types: Vec<String> = given.iter().map(|ty| self.shown(*ty)).collect();
+            let types: Vec<String> = given.iter().map(|ty| self.type_display_name(*ty)).collect();
             let shown = format!("{}({})", ast_name(&call.name), types.join(", "));
             let (message, hint) = match by_call {
                 true => (format!("{shown} is not a procedure"), "To call a function, use SELECT."),
@@ -230,11 +234,11 @@ impl Binder<'_> {
             self.use_routine(&candidate.routine);
             self.note_routine(&call.name, &candidate.routine);
         }
-        Ok(Called::Routine(callee, args))
+        Ok(RoutineResolution::Routine(callee, args))
     }
 
     /// Whether a call refers to a user-defined aggregate. If plain functions of that name also fit, the argument types decide.
-    pub(super) fn means_made(
+    pub(super) fn is_user_aggregate_call(
         &mut self,
         call: &FunctionCall,
         routines: &[Arc<RoutineInfo>],
@@ -246,12 +250,12 @@ impl Binder<'_> {
         if !candidates.iter().any(is_made) {
             return Ok(false);
         }
-        let has_others = functions::exists(name) || functions::gives_rows(name);
+        let has_others = functions::exists(name) || functions::is_set_returning(name);
         if candidates.iter().all(is_made) && (!has_others || call.name.schema().is_some()) {
             return Ok(true);
         }
         let (before, aggregates) = (self.subqueries.len(), self.aggregates.clone());
-        let args = self.unused(|binder| binder.given_arguments(call, scope));
+        let args = self.without_recording_calls(|binder| binder.given_arguments(call, scope));
         self.subqueries.truncate(before);
         self.aggregates = aggregates;
         let given: Vec<SqlType> = args?.iter().map(|arg| arg.ty).collect();
@@ -262,16 +266,16 @@ impl Binder<'_> {
     }
 
     /// Resolves a call to a user-defined aggregate and coerces its arguments. Returns the arguments unchanged if none matches.
-    pub(super) fn made_called(
+    pub(super) fn resolve_user_aggregate(
         &mut self,
         call: &FunctionCall,
-        args: Vec<Typed>,
-    ) -> SqlResult<Result<MadeCall, Vec<Typed>>> {
+        args: Vec<TypedExpr>,
+    ) -> SqlResult<Result<UserAggregateCall, Vec<TypedExpr>>> {
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let name = call.name.name();
         let is_systems = call.name.schema().is_none()
             && aggregates::find(name, &given).is_ok_and(|found| is_exact(&found.types, &given));
-        let made = if is_systems { Vec::new() } else { self.made_meant(call) };
+        let made = if is_systems { Vec::new() } else { self.user_aggregate_candidates(call) };
         let candidates: Vec<Candidate> = made.iter().filter_map(|one| Candidate::of(one, call)).collect();
         let chosen = match resolve(&candidates, &given) {
             Ok(chosen) => chosen,
@@ -282,8 +286,8 @@ impl Binder<'_> {
         let (args, types) = self.placed_arguments(candidate, &types, args)?;
         self.use_routine(&candidate.routine);
         self.note_routine(&call.name, &candidate.routine);
-        let made = self.made(&candidate.routine, &types)?;
-        Ok(Ok(MadeCall { made, args, types, result }))
+        let made = self.user_aggregate(&candidate.routine, &types)?;
+        Ok(Ok(UserAggregateCall { made, args, types, result }))
     }
 
     /// Coerces the arguments, puts them in parameter order and fills in defaults. Also returns their types.
@@ -291,10 +295,10 @@ impl Binder<'_> {
         &mut self,
         candidate: &Candidate,
         types: &[SqlType],
-        args: Vec<Typed>,
+        args: Vec<TypedExpr>,
     ) -> SqlResult<(Vec<Expr>, Vec<SqlType>)> {
         let inputs: Vec<_> = candidate.routine.inputs().cloned().collect();
-        let mut placed: Vec<Option<Typed>> = vec![None; inputs.len()];
+        let mut placed: Vec<Option<TypedExpr>> = vec![None; inputs.len()];
         let mut elements = Vec::new();
         let mut element = None;
         for ((arg, ty), place) in args.into_iter().zip(types).zip(&candidate.places) {
@@ -316,17 +320,17 @@ impl Binder<'_> {
                 None => {
                     let text = input.default.as_deref().unwrap_or("NULL");
                     let tree = stored_expr::expression(text)?;
-                    self.stored(|binder| {
+                    self.bind_stored(|binder| {
                         let typed = binder.expr(&tree, &Scope::default())?;
                         match is_polymorphic(input.of.ty) {
-                            true => binder.known(typed),
+                            true => binder.unknown_to_text(typed),
                             false => binder.coerce(typed, input.of.ty, Context::Assignment),
                         }
                     })?
                 }
             };
             let info = self.view.type_info(input.of.oid).cloned();
-            let typed = self.value_of_declared(typed, info.as_deref())?;
+            let typed = self.coerce_to_domain(typed, info.as_deref())?;
             of.push(typed.ty);
             exprs.push(typed.expr);
         }
@@ -344,7 +348,7 @@ impl Binder<'_> {
         let shape = routine.columns().map(|shape| {
             let settled = |field: &RowField| RowField {
                 name: field.name.clone(),
-                ty: settled(field.ty, routine, &types),
+                ty: resolve_polymorphic(field.ty, routine, &types),
             };
             Arc::new(RowShape { ty: shape.ty, fields: shape.fields.iter().map(settled).collect() })
         });
@@ -353,12 +357,15 @@ impl Binder<'_> {
             false => self.direct(routine, &types, result),
         };
         let waits = direct.as_ref().is_none_or(Expr::has_subplan);
-        Ok(Arc::new(Callee { routine: routine.clone(), types, result, shape, direct, waits }))
+        Ok(Arc::new(Callee { routine: routine.clone(), types, result, shape, inlined_body: direct, waits }))
     }
 
     /// Binds a function's body as a single expression over its arguments, if possible.
     fn direct(&mut self, routine: &Arc<RoutineInfo>, types: &[SqlType], result: SqlType) -> Option<Expr> {
-        if self.direct >= DIRECT_MAX || !routine.settings.is_empty() || types.iter().any(|ty| ty.is_row()) {
+        if self.direct >= INLINE_DEPTH_MAX
+            || !routine.settings.is_empty()
+            || types.iter().any(|ty| ty.is_row())
+        {
             return None;
         }
         // Calls inside a SECURITY DEFINER function must run as its owner. Index expressions are exempt, because they are evaluated
@@ -366,28 +373,28 @@ impl Binder<'_> {
         if routine.definer && self.db.is_some() {
             return None;
         }
-        let query = only_query(routine)?;
-        let variables = Variables::of_arguments(routine, types, &Names::new(Some(&self.view), &[]));
+        let query = body_as_query(routine)?;
+        let variables = Variables::of_arguments(routine, types, &NameResolver::new(Some(&self.view), &[]));
         let mut inner = Binder::detached(self.ctx, self.view.clone());
         inner.db = self.db;
         inner.variables = Some(Arc::new(variables));
         inner.direct = self.direct + 1;
         inner.session = self.session;
-        let typed = inner.lone_value(&query).ok()??;
+        let typed = inner.query_as_expression(&query).ok()??;
         let typed = inner.coerce(typed, result, Context::Assignment).ok()?;
         let info = self.view.type_info(routine.result.oid).cloned();
-        let typed = inner.value_of_declared(typed, info.as_deref()).ok()?;
+        let typed = inner.coerce_to_domain(typed, info.as_deref()).ok()?;
         if !inner.subqueries.is_empty() || !inner.tables.is_empty() || typed.expr.has_subquery() {
             return None;
         }
         self.use_all_of(&inner);
         let mut expr = typed.expr;
-        over_arguments(&mut expr, &inner.used);
+        params_to_columns(&mut expr, &inner.used_variables);
         Some(expr)
     }
 
     /// Binds a query of the form `SELECT expression` as that expression. Returns `None` for any other query.
-    pub fn lone_value(&mut self, query: &ast::Query) -> SqlResult<Option<Typed>> {
+    pub fn query_as_expression(&mut self, query: &ast::Query) -> SqlResult<Option<TypedExpr>> {
         let QueryBody::Select(select) = &query.body else { return Ok(None) };
         let [target] = &select.targets[..] else { return Ok(None) };
         let is_star = matches!(target.value.kind, ast::ExprKind::Star(_) | ast::ExprKind::AllFields(_));
@@ -397,7 +404,7 @@ impl Binder<'_> {
         }
         self.no_aggregate = ONLY_QUERY;
         self.no_sets = ONLY_QUERY;
-        match self.expr(&target.value, &Scope::default()).and_then(|typed| self.known(typed)) {
+        match self.expr(&target.value, &Scope::default()).and_then(|typed| self.unknown_to_text(typed)) {
             // Aggregates and set-returning functions need a full query.
             Err(error) if error.message == ONLY_QUERY => Ok(None),
             other => other.map(Some),
@@ -405,7 +412,11 @@ impl Binder<'_> {
     }
 
     /// Builds a routine call as a scalar expression or, if it returns a set, as a set-returning call of the select list.
-    pub(super) fn routine_called(&mut self, callee: Arc<Callee>, args: Vec<Expr>) -> SqlResult<Typed> {
+    pub(super) fn build_routine_call(
+        &mut self,
+        callee: Arc<Callee>,
+        args: Vec<Expr>,
+    ) -> SqlResult<TypedExpr> {
         let routine = &callee.routine;
         if routine.is_of_triggers() || routine.is_of_events() {
             let message = "trigger functions can only be called as triggers";
@@ -413,7 +424,7 @@ impl Binder<'_> {
         }
         let ty = callee.result;
         if !routine.gives_rows {
-            return Ok(Typed::new(Expr::Routine(Box::new(RoutineCall { callee, args })), ty));
+            return Ok(TypedExpr::new(Expr::Routine(Box::new(RoutineCall { callee, args })), ty));
         }
         if self.sets.is_none() {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, self.no_sets));
@@ -423,16 +434,16 @@ impl Binder<'_> {
             let message = "function returning record called in context that cannot accept type record";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
-        let form = shape.map_or(RowsForm::Values(1), RowsForm::Record);
-        let item = RowsItem { source: RowsSource::Routine(RoutineCall { callee, args }, None), form };
+        let form = shape.map_or(ColumnMapping::Values(1), ColumnMapping::Record);
+        let item = FunctionScanItem { source: RowsSource::Routine(RoutineCall { callee, args }, None), form };
         let sets = self.sets.get_or_insert_default();
         sets.push(item);
-        Ok(Typed::new(Expr::Set(sets.len() - 1), ty))
+        Ok(TypedExpr::new(Expr::SetReturning(sets.len() - 1), ty))
     }
 
     fn shape_of_type(&self, ty: SqlType) -> Option<Arc<RowShape>> {
         use sextant_values::TypeCatalog;
-        if ty.is_composite() { Names::new(Some(&self.view), &[]).row_shape(ty.oid) } else { None }
+        if ty.is_composite() { NameResolver::new(Some(&self.view), &[]).row_shape(ty.oid) } else { None }
     }
 
     /// Binds a routine in FROM that returns a set, a record or named OUT parameters, and returns its columns. Returns `None` for
@@ -442,8 +453,8 @@ impl Binder<'_> {
         call: &FunctionCall,
         declared: Option<&Arc<RowShape>>,
         name: &str,
-    ) -> SqlResult<Option<(RowsItem, RowShape)>> {
-        let routines = self.routines_meant(call)?;
+    ) -> SqlResult<Option<(FunctionScanItem, RowShape)>> {
+        let routines = self.routine_candidates(call)?;
         // A single OUT parameter gives the column its name.
         let names_column = |routine: &RoutineInfo| routine.outputs().any(|output| output.name.is_some());
         let gives_rows = |routine: &Arc<RoutineInfo>| {
@@ -456,13 +467,13 @@ impl Binder<'_> {
             binder.routine_or_args(call, &routines, &Scope::default(), false)
         })?;
         let (callee, args) = match bound {
-            Called::Routine(callee, args) => (callee, args),
-            Called::Other(_)
-                if functions::gives_rows(call.name.name()) || functions::exists(call.name.name()) =>
+            RoutineResolution::Routine(callee, args) => (callee, args),
+            RoutineResolution::Other(_)
+                if functions::is_set_returning(call.name.name()) || functions::exists(call.name.name()) =>
             {
                 return Ok(None);
             }
-            Called::Other(args) => {
+            RoutineResolution::Other(args) => {
                 let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
                 return Err(self.undefined_function(&ast_name(&call.name), &types));
             }
@@ -493,16 +504,16 @@ impl Binder<'_> {
                 RowShape { ty: SqlType::RECORD, fields: vec![field] }
             }
         };
-        let form = RowsForm::Values(given.fields.len());
+        let form = ColumnMapping::Values(given.fields.len());
         let source = RowsSource::Routine(RoutineCall { callee, args }, shape);
-        Ok(Some((RowsItem { source, form }, given)))
+        Ok(Some((FunctionScanItem { source, form }, given)))
     }
 
     /// Validates the default expression of a parameter.
     pub fn parameter_default(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<()> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(value, &Scope::default())?;
-        self.refuse_outside(subqueries, &typed.expr, "DEFAULT expression")?;
+        self.reject_subqueries_and_params(subqueries, &typed.expr, "DEFAULT expression")?;
         if is_polymorphic(ty) {
             return Ok(());
         }
@@ -512,7 +523,7 @@ impl Binder<'_> {
     /// Resolves the procedure of a CALL statement and binds its arguments.
     pub fn procedure(&mut self, call: &FunctionCall) -> SqlResult<RoutineCall> {
         let name = ast_name(&call.name);
-        let routines = self.routines_called(&call.name);
+        let routines = self.routines_by_name(&call.name);
         // CALL lists arguments for OUT parameters too, but their values are ignored.
         let mut inner = call.clone();
         let kept = |routine: &Arc<RoutineInfo>| -> Option<Vec<ast::Argument>> {
@@ -531,10 +542,10 @@ impl Binder<'_> {
         let procedures = routines.iter().filter(|routine| routine.is_procedure);
         inner.args = procedures.filter_map(kept).next().unwrap_or_else(|| call.args.clone());
         match self.routine_or_args(&inner, &routines, &Scope::default(), true)? {
-            Called::Routine(callee, args) => Ok(RoutineCall { callee, args }),
-            Called::Other(args) => {
-                let types: Vec<String> = args.iter().map(|arg| self.shown(arg.ty)).collect();
-                if functions::exists(&name) || !aggregates::named(&name).is_empty() {
+            RoutineResolution::Routine(callee, args) => Ok(RoutineCall { callee, args }),
+            RoutineResolution::Other(args) => {
+                let types: Vec<String> = args.iter().map(|arg| self.type_display_name(arg.ty)).collect();
+                if functions::exists(&name) || !aggregates::overloads(&name).is_empty() {
                     let message = format!("{name}({}) is not a procedure", types.join(", "));
                     return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
                         .hint("To call a function, use SELECT."));
@@ -548,17 +559,19 @@ impl Binder<'_> {
     }
 
     /// Returns the OID under which a call is stored in the catalog, or `None` if the call must be stored by name.
-    pub(super) fn routine_kept(&self, call: &FunctionCall) -> Option<u32> {
-        if let Some(chosen) = self.spellings.as_ref().and_then(|spellings| spellings.called(&call.name)) {
+    pub(super) fn stored_routine_oid(&self, call: &FunctionCall) -> Option<u32> {
+        if let Some(chosen) =
+            self.spellings.as_ref().and_then(|spellings| spellings.resolved_routine(&call.name))
+        {
             return Some(chosen);
         }
-        let found = self.routines_meant(call).ok()?;
+        let found = self.routine_candidates(call).ok()?;
         let fit: Vec<_> = found.iter().filter(|routine| Candidate::of(routine, call).is_some()).collect();
         match fit[..] {
             [one]
                 if !functions::exists(&one.name)
-                    && !functions::gives_rows(&one.name)
-                    && aggregates::named(&one.name).is_empty() =>
+                    && !functions::is_set_returning(&one.name)
+                    && aggregates::overloads(&one.name).is_empty() =>
             {
                 Some(one.oid)
             }
@@ -568,11 +581,11 @@ impl Binder<'_> {
 
     /// Returns a routine's name with its argument types, such as `f(integer,text)`.
     pub fn signature(&self, routine: &RoutineInfo) -> String {
-        signature(&Names::new(Some(&self.view), &self.ctx.session().search_path), routine)
+        signature(&NameResolver::new(Some(&self.view), &self.ctx.session().search_path), routine)
     }
 
     /// Resolves a type name, also accepting the row type of a relation.
-    pub fn type_or_row(&self, name: &ast::TypeName) -> SqlResult<Declared> {
+    pub fn type_or_row(&self, name: &ast::TypeName) -> SqlResult<ResolvedType> {
         let error = match self.type_named(name) {
             Ok(declared) => return Ok(declared),
             Err(error) => error,
@@ -580,14 +593,14 @@ impl Binder<'_> {
         match self.find(&name.name) {
             Ok(Some(relation)) if error.sqlstate == sqlstate::UNDEFINED_OBJECT && relation.has_rows() => {
                 let row = SqlType::of(relation.oid() + sextant_values::types::ROW_OF);
-                Ok(Declared { ty: sextant_catalog::identifiers::array_of(row, name)?, user: None })
+                Ok(ResolvedType { ty: sextant_catalog::identifiers::array_of(row, name)?, user: None })
             }
             _ => Err(error),
         }
     }
 
     /// Coerces a value for assignment to a PL/pgSQL variable: by an assignment cast if there is one, and otherwise through text.
-    pub fn as_variable(&mut self, value: Typed, ty: SqlType) -> SqlResult<Expr> {
+    pub fn coerce_for_variable(&mut self, value: TypedExpr, ty: SqlType) -> SqlResult<Expr> {
         match self.coerce(value.clone(), ty, Context::Assignment) {
             Err(error) if error.sqlstate == sqlstate::CANNOT_COERCE && !value.ty.is_row() => {
                 let text = self.coerce(value, SqlType::TEXT, Context::Explicit)?;
@@ -600,7 +613,7 @@ impl Binder<'_> {
     /// Resolves the declared type of a PL/pgSQL variable, and returns its domain constraints if it has any.
     pub fn variable_type(&mut self, ty: &DataType) -> SqlResult<(SqlType, Option<Arc<DomainRules>>)> {
         let relation = |binder: &Self, names: &[String]| {
-            let name = ObjectName { parts: names.to_vec(), at: ast::At(0) };
+            let name = ObjectName { parts: names.to_vec(), at: ast::SourcePosition(0) };
             let found = binder.find(&name)?.filter(|found| found.has_rows());
             found.ok_or_else(|| super::undefined_table(&name))
         };
@@ -627,7 +640,7 @@ impl Binder<'_> {
                         format!("column \"{column}\" of relation \"{}\" does not exist", found.name().1);
                     SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
                 })?;
-                Declared { ty: known.ty, user: known.declared.clone() }
+                ResolvedType { ty: known.ty, user: known.declared.clone() }
             }
         };
         let of = declared.user.filter(|user| !user.is_element_of(declared.ty));
@@ -644,15 +657,15 @@ impl Binder<'_> {
     }
 
     /// Builds the new value of a variable when one of its elements or fields is assigned.
-    pub fn variable_with_part(
+    pub fn assign_variable_path(
         &mut self,
         variable: &[String],
         path: &[PathStep],
-        value: Typed,
+        value: TypedExpr,
     ) -> SqlResult<Expr> {
         let name = variable.last().cloned().unwrap_or_default();
         let base = self.variable(variable).unwrap_or_else(|| Err(not_a_variable(&name)))?;
-        self.with_part(base, path, value, &name, None)
+        self.assign_at_path(base, path, value, &name, None)
     }
 }
 
@@ -688,31 +701,31 @@ pub fn is_polymorphic(ty: SqlType) -> bool {
 }
 
 fn ast_name(name: &ObjectName) -> String {
-    sextant_catalog::identifiers::shown(name)
+    sextant_catalog::identifiers::display_name(name)
 }
 
 /// Resolves a polymorphic type in a routine's signature for the argument types of one call.
-pub(super) fn settled(ty: SqlType, routine: &RoutineInfo, types: &[SqlType]) -> SqlType {
+pub(super) fn resolve_polymorphic(ty: SqlType, routine: &RoutineInfo, types: &[SqlType]) -> SqlType {
     if !is_polymorphic(ty) {
         return ty;
     }
     let declared: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
-    let meaning = Meaning::of(&declared, types);
+    let meaning = PolymorphicTypes::of(&declared, types);
     meaning.and_then(|meaning| meaning.of_type(ty)).unwrap_or(SqlType::TEXT)
 }
 
 /// Replaces each parameter reference with the corresponding column of the argument row.
-pub(super) fn over_arguments(expr: &mut Expr, used: &[Use]) {
+pub(super) fn params_to_columns(expr: &mut Expr, used: &[VariableUse]) {
     if let Expr::Param(n) = expr {
         *expr = Expr::Column(used[*n].variable);
         return;
     }
-    expr.each_part_mut(&mut |part| over_arguments(part, used));
+    expr.for_each_child_mut(&mut |part| params_to_columns(part, used));
 }
 
 impl Variables {
     /// Returns a routine's arguments as variables, accessible by name and by number.
-    pub fn of_arguments(routine: &RoutineInfo, types: &[SqlType], names: &Names<'_>) -> Variables {
+    pub fn of_arguments(routine: &RoutineInfo, types: &[SqlType], names: &NameResolver<'_>) -> Variables {
         use sextant_values::TypeCatalog;
         let of = |ty: &SqlType| match names.row_shape(ty.oid).filter(|_| ty.is_composite()) {
             Some(shape) => VariableType::Row(shape),
@@ -732,7 +745,7 @@ impl Variables {
 
 /// Resolves an assignment target, which may be qualified by a block label. Returns the variable's index, its name parts and the
 /// remaining subscripts and fields.
-pub fn target_of<'t>(
+pub fn resolve_assignment_target<'t>(
     scopes: &[super::variables::Names],
     target: &'t ColumnTarget,
 ) -> SqlResult<(usize, Vec<String>, &'t [PathStep])> {

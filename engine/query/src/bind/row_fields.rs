@@ -5,12 +5,12 @@ use sextant_catalog::{ColumnInfo, Relation, TypeKind};
 use sextant_values::types::ROW_OF;
 use sextant_values::{RowShape, SqlType};
 
-use super::view::GivenField;
+use super::view::FunctionColumnOrigin;
 use super::{Binder, Scope};
 
 /// A field of a table's row type or of a composite type, as the current view sees it.
 #[derive(Debug, Clone)]
-pub(super) struct KnownField {
+pub(super) struct VisibleField {
     /// The OID of the relation or type, and the 0-based column index.
     origin: (u32, usize),
     /// The field's name, or `None` if the view being bound does not see the field.
@@ -20,7 +20,7 @@ pub(super) struct KnownField {
 impl Binder<'_> {
     /// Returns the fields of a composite value in order. Returns `None` if its type is not a named composite type, or if the field
     /// counts differ.
-    pub(super) fn known_fields(&self, ty: SqlType, shape: &RowShape) -> Option<Vec<KnownField>> {
+    pub(super) fn known_fields(&self, ty: SqlType, shape: &RowShape) -> Option<Vec<VisibleField>> {
         let oid = ty.oid.checked_sub(ROW_OF).filter(|_| ty.is_composite())?;
         let columns = self.columns_of_rows(oid)?;
         let within = self.within.last().map(|view| view.definition.meant());
@@ -30,10 +30,10 @@ impl Binder<'_> {
                 Some(then) => then.columns.get(n).filter(|name| !name.is_empty()),
                 None => Some(&column.name),
             };
-            KnownField { origin: (oid, n), name: name.cloned() }
+            VisibleField { origin: (oid, n), name: name.cloned() }
         };
         let live = columns.iter().enumerate().filter(|(_, column)| !column.dropped);
-        let fields: Vec<KnownField> = live.map(field).collect();
+        let fields: Vec<VisibleField> = live.map(field).collect();
         (fields.len() == shape.fields.len()).then_some(fields)
     }
 
@@ -50,8 +50,8 @@ impl Binder<'_> {
     }
 
     /// Records that the view being created depends on these fields.
-    pub(super) fn note_fields<'f>(&self, fields: impl IntoIterator<Item = &'f KnownField>) {
-        for KnownField { origin: (oid, n), .. } in fields {
+    pub(super) fn note_fields<'f>(&self, fields: impl IntoIterator<Item = &'f VisibleField>) {
+        for VisibleField { origin: (oid, n), .. } in fields {
             self.note(String::new(), *oid);
             self.note_used(*oid, *n);
         }
@@ -59,11 +59,11 @@ impl Binder<'_> {
 
     /// Records which composite fields the columns of a function in FROM come from. A field becomes a dependency once its column is
     /// referenced.
-    pub(super) fn note_function(&self, scope: &Scope, fields: &[Option<KnownField>]) {
+    pub(super) fn note_function(&self, scope: &Scope, fields: &[Option<VisibleField>]) {
         let given = scope.columns.iter().zip(fields).filter_map(|(column, field)| {
             let origin = field.as_ref()?.origin;
-            Some(GivenField { table: column.table.clone(), name: column.name.clone(), origin })
+            Some(FunctionColumnOrigin { table: column.table.clone(), name: column.name.clone(), origin })
         });
-        self.note_given(given);
+        self.note_function_columns(given);
     }
 }

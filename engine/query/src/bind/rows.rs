@@ -7,7 +7,7 @@ use std::hash::BuildHasher;
 use std::sync::Arc;
 
 use foldhash::fast::FixedState;
-use sextant_catalog::{NUMBERED, Names};
+use sextant_catalog::{EXPANDARRAY_ROW_TYPE, NameResolver};
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, ColumnDeclaration, ExprKind, FunctionCall};
 use sextant_values::functions::RowsFunction;
@@ -19,10 +19,10 @@ use super::figure::output_name;
 use super::from::aliased;
 use super::named::defaults;
 use super::rel::Rel;
-use super::row_fields::KnownField;
-use super::{Binder, Scope, ScopeColumn, Typed};
+use super::row_fields::VisibleField;
+use super::{Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::cast::Context;
-use crate::expr::{Expr, RowsCall, RowsForm, RowsItem, RowsSource};
+use crate::expr::{ColumnMapping, Expr, FunctionScanItem, RowsSource, SetReturningCall};
 use crate::functions;
 
 /// The syntax of a function item in FROM.
@@ -47,7 +47,7 @@ impl Binder<'_> {
             let name = alias.unwrap_or_else(|| output_name(function));
             for call in separated(function) {
                 let bound = self.table_function(&call, columns, &name);
-                let (item, own) = bound.map_err(|error| self.placed(error, function.at))?;
+                let (item, own) = bound.map_err(|error| self.with_position(error, function.at))?;
                 items.push(item);
                 known.extend(self.fields_given(&own));
                 fields.extend(own.fields);
@@ -74,7 +74,7 @@ impl Binder<'_> {
     }
 
     /// Maps each output column of a function to the field of a named composite type that it comes from, if any.
-    fn fields_given(&self, given: &RowShape) -> Vec<Option<KnownField>> {
+    fn fields_given(&self, given: &RowShape) -> Vec<Option<VisibleField>> {
         match self.known_fields(given.ty, given) {
             Some(known) => known.into_iter().map(Some).collect(),
             None => vec![None; given.fields.len()],
@@ -87,7 +87,7 @@ impl Binder<'_> {
         function: &ast::Expr,
         columns: &[ColumnDeclaration],
         name: &str,
-    ) -> SqlResult<(RowsItem, RowShape)> {
+    ) -> SqlResult<(FunctionScanItem, RowShape)> {
         let plain = |fields| RowShape { ty: SqlType::RECORD, fields };
         let declared = self.declared_columns(columns)?;
         if let ExprKind::Call(call) = &function.kind
@@ -96,12 +96,12 @@ impl Binder<'_> {
             return Ok(found);
         }
         if let ExprKind::Call(call) = &function.kind
-            && functions::gives_rows(call.name.name())
+            && functions::is_set_returning(call.name.name())
         {
             refuse_clauses_of_aggregates(call, call.name.name())?;
             let args = self.without_sets(AT_TOP, |binder| binder.arguments(call, &Scope::default()))?;
             let mut call = self.rows_call(call, args)?;
-            let (form, fields) = match self.several(&call)? {
+            let (form, fields) = match self.multi_column_result(&call)? {
                 Some(_) if declared.is_some() => {
                     let message = match call.function.columns {
                         [] => ONLY_RECORD,
@@ -113,31 +113,31 @@ impl Binder<'_> {
                 None if call.result.oid == oids::RECORD => {
                     let shape = declared.ok_or_else(no_definition)?;
                     call.declared = Some(shape.clone());
-                    (RowsForm::Declared(shape.clone()), (*shape).clone())
+                    (ColumnMapping::Declared(shape.clone()), (*shape).clone())
                 }
                 None if declared.is_some() => return Err(SqlError::syntax(ONLY_RECORD)),
                 None => {
                     let own = call.function.columns.first().map(|(name, _)| *name);
                     let name = own.unwrap_or(name).to_owned();
-                    (RowsForm::Values(1), plain(vec![RowField { name, ty: call.result }]))
+                    (ColumnMapping::Values(1), plain(vec![RowField { name, ty: call.result }]))
                 }
             };
-            return Ok((RowsItem { source: RowsSource::Call(call), form }, fields));
+            return Ok((FunctionScanItem { source: RowsSource::Call(call), form }, fields));
         }
         let value = self.without_sets(AT_TOP, |binder| binder.expr(function, &Scope::default()))?;
-        let value = self.known(value)?;
+        let value = self.unknown_to_text(value)?;
         let (form, fields) = match self.shape_of(&value) {
             _ if value.ty.oid == oids::RECORD
                 && let Some(shape) = &declared =>
             {
-                (RowsForm::Declared(shape.clone()), (**shape).clone())
+                (ColumnMapping::Declared(shape.clone()), (**shape).clone())
             }
             Some(_) if value.ty.oid == oids::RECORD => return Err(no_definition()),
             _ if declared.is_some() => return Err(SqlError::syntax(ONLY_RECORD)),
-            Some(shape) => (RowsForm::Fields(shape.fields.len()), (*shape).clone()),
-            None => (RowsForm::Values(1), plain(vec![RowField { name: name.to_owned(), ty: value.ty }])),
+            Some(shape) => (ColumnMapping::Fields(shape.fields.len()), (*shape).clone()),
+            None => (ColumnMapping::Values(1), plain(vec![RowField { name: name.to_owned(), ty: value.ty }])),
         };
-        Ok((RowsItem { source: RowsSource::Value(value.expr), form }, fields))
+        Ok((FunctionScanItem { source: RowsSource::Value(value.expr), form }, fields))
     }
 
     /// Binds a column definition list. Returns `None` if the list is empty.
@@ -153,71 +153,87 @@ impl Binder<'_> {
     }
 
     /// Returns the output form and the columns of a function that returns multiple columns, or `None` for a single column.
-    fn several(&self, call: &RowsCall) -> SqlResult<Option<(RowsForm, Arc<RowShape>)>> {
+    fn multi_column_result(
+        &self,
+        call: &SetReturningCall,
+    ) -> SqlResult<Option<(ColumnMapping, Arc<RowShape>)>> {
         if call.function.columns.len() > 1 {
             let field = |(name, ty): &(&str, SqlType)| RowField { name: (*name).to_owned(), ty: *ty };
             let fields = call.function.columns.iter().map(field).collect::<Vec<_>>();
-            let form = RowsForm::Values(fields.len());
+            let form = ColumnMapping::Values(fields.len());
             return Ok(Some((form, Arc::new(RowShape { ty: SqlType::RECORD, fields }))));
         }
         if !call.result.is_composite() {
             return Ok(None);
         }
-        let shape = Names::new(Some(&self.view), &[]).row_shape(call.result.oid);
+        let shape = NameResolver::new(Some(&self.view), &[]).row_shape(call.result.oid);
         let shape = shape.ok_or_else(|| SqlError::internal("a composite type without fields"))?;
-        Ok(Some((RowsForm::Fields(shape.fields.len()), shape)))
+        Ok(Some((ColumnMapping::Fields(shape.fields.len()), shape)))
     }
 
     /// Binds a call's arguments in declaration order, with defaults filled in.
-    pub(super) fn arguments(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<Vec<Typed>> {
+    pub(super) fn arguments(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<Vec<TypedExpr>> {
         let args = self.given_arguments(call, scope)?;
-        self.whole_arguments(call, args)
+        self.complete_arguments(call, args)
     }
 
     /// Binds a call's arguments in the order in which they are written.
-    pub(super) fn given_arguments(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<Vec<Typed>> {
+    pub(super) fn given_arguments(
+        &mut self,
+        call: &FunctionCall,
+        scope: &Scope,
+    ) -> SqlResult<Vec<TypedExpr>> {
         call.args.iter().map(|arg| self.expr(&arg.value, scope)).collect()
     }
 
     /// Puts bound arguments in declaration order and fills in defaults.
-    pub(super) fn whole_arguments(&self, call: &FunctionCall, mut args: Vec<Typed>) -> SqlResult<Vec<Typed>> {
+    pub(super) fn complete_arguments(
+        &self,
+        call: &FunctionCall,
+        mut args: Vec<TypedExpr>,
+    ) -> SqlResult<Vec<TypedExpr>> {
         if call.args.iter().any(|arg| arg.name.is_some()) {
-            return self.in_order(call.name.name(), &call.args, args);
+            return self.reorder_named_arguments(call.name.name(), &call.args, args);
         }
         args.extend(defaults(call.name.name(), args.len()).unwrap_or_default());
         Ok(args)
     }
 
-    fn rows_call(&mut self, call: &FunctionCall, args: Vec<Typed>) -> SqlResult<RowsCall> {
+    fn rows_call(&mut self, call: &FunctionCall, args: Vec<TypedExpr>) -> SqlResult<SetReturningCall> {
         let name = call.name.name();
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         if call.variadic {
             return Err(self.undefined_function(name, &given));
         }
-        let found = functions::find_rows(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
+        let found =
+            functions::find_set_returning(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
         let Resolved { function, types, result }: Resolved<'static, &'static RowsFunction> = found;
         let args = args.into_iter().zip(&types);
         let args = args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr));
         let args = args.collect::<SqlResult<_>>()?;
-        Ok(RowsCall { function: function.run, args, types, result, declared: None })
+        Ok(SetReturningCall { function: function.run, args, types, result, declared: None })
     }
 
     /// Binds a built-in set-returning function call in a select list.
-    pub(super) fn set_call(&mut self, call: &FunctionCall, args: Vec<Typed>) -> SqlResult<Typed> {
+    pub(super) fn set_returning_call(
+        &mut self,
+        call: &FunctionCall,
+        args: Vec<TypedExpr>,
+    ) -> SqlResult<TypedExpr> {
         if self.sets.is_none() {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, self.no_sets));
         }
         let call = self.rows_call(call, args)?;
-        let (form, ty) = match self.several(&call)? {
+        let (form, ty) = match self.multi_column_result(&call)? {
             Some(_) if call.function.function.name == "_pg_expandarray" => {
-                let ty = SqlType::of(NUMBERED);
-                let shape = Names::new(Some(&self.view), &[]).row_shape(ty.oid);
-                (RowsForm::Record(shape.ok_or_else(no_definition)?), ty)
+                let ty = SqlType::of(EXPANDARRAY_ROW_TYPE);
+                let shape = NameResolver::new(Some(&self.view), &[]).row_shape(ty.oid);
+                (ColumnMapping::Record(shape.ok_or_else(no_definition)?), ty)
             }
-            Some((RowsForm::Values(_), shape)) => (RowsForm::Record(shape), SqlType::RECORD),
-            _ => (RowsForm::Values(1), call.result),
+            Some((ColumnMapping::Values(_), shape)) => (ColumnMapping::Record(shape), SqlType::RECORD),
+            _ => (ColumnMapping::Values(1), call.result),
         };
-        let item = RowsItem { source: RowsSource::Call(call), form };
+        let item = FunctionScanItem { source: RowsSource::Call(call), form };
         let sets = self.sets.get_or_insert_default();
         // Identical non-volatile calls are evaluated once, because in lockstep they would return the same values.
         let known = sets.iter().position(|other| !item.source.is_volatile() && other.source == item.source);
@@ -225,7 +241,7 @@ impl Binder<'_> {
             sets.push(item);
             sets.len() - 1
         });
-        Ok(Typed::new(Expr::Set(n), ty))
+        Ok(TypedExpr::new(Expr::SetReturning(n), ty))
     }
 
     /// Runs `f` with set-returning functions disallowed. `why` is the error message.
@@ -242,7 +258,7 @@ impl Binder<'_> {
 
     /// Registers the fields of an anonymous record so that the enclosing query can resolve them. The type modifier becomes a hash
     /// of the fields, so another statement cannot misinterpret it.
-    pub(super) fn name_record(&mut self, row: &mut Typed) {
+    pub(super) fn register_record_type(&mut self, row: &mut TypedExpr) {
         if row.ty.oid == oids::RECORD
             && let Some(shape) = self.shape_of(row)
         {
@@ -256,7 +272,7 @@ impl Binder<'_> {
     }
 
     /// Returns the fields of a composite expression, if they are known.
-    pub(super) fn shape_of(&self, row: &Typed) -> Option<Arc<RowShape>> {
+    pub(super) fn shape_of(&self, row: &TypedExpr) -> Option<Arc<RowShape>> {
         match &row.expr {
             Expr::Row(shape, _) => Some(shape.clone()),
             _ if row.ty.oid == oids::RECORD
@@ -270,11 +286,11 @@ impl Binder<'_> {
             Expr::Param(n) if row.ty.is_row() && self.shape_of_parameter(*n).is_some() => {
                 self.shape_of_parameter(*n)
             }
-            Expr::Set(n) => match &self.sets.as_ref()?.get(*n)?.form {
-                RowsForm::Record(shape) => Some(shape.clone()),
-                _ => Names::new(Some(&self.view), &[]).row_shape(row.ty.oid),
+            Expr::SetReturning(n) => match &self.sets.as_ref()?.get(*n)?.form {
+                ColumnMapping::Record(shape) => Some(shape.clone()),
+                _ => NameResolver::new(Some(&self.view), &[]).row_shape(row.ty.oid),
             },
-            _ => Names::new(Some(&self.view), &[]).row_shape(row.ty.oid),
+            _ => NameResolver::new(Some(&self.view), &[]).row_shape(row.ty.oid),
         }
     }
 }
@@ -286,10 +302,10 @@ fn no_definition() -> SqlError {
 }
 
 /// Set-returning functions that are implemented as functions returning an array.
-pub(super) const SPREAD: [&str; 1] = ["pg_listening_channels"];
+pub(super) const ARRAY_BACKED_FUNCTIONS: [&str; 1] = ["pg_listening_channels"];
 
 /// Wraps a call as `unnest(f())`.
-pub(super) fn spread(call: &FunctionCall, at: ast::At) -> FunctionCall {
+pub(super) fn wrap_in_unnest(call: &FunctionCall, at: ast::SourcePosition) -> FunctionCall {
     let value = ast::Expr { kind: ExprKind::Call(Box::new(call.clone())), at };
     let name = ast::ObjectName { parts: vec!["unnest".to_owned()], at };
     FunctionCall { name, args: vec![ast::Argument { name: None, value, at }], ..call.clone() }
@@ -298,8 +314,8 @@ pub(super) fn spread(call: &FunctionCall, at: ast::At) -> FunctionCall {
 /// Splits `unnest(a, b)` into `unnest(a)` and `unnest(b)`, and wraps the functions of `SPREAD` in `unnest`.
 fn separated(function: &ast::Expr) -> Vec<ast::Expr> {
     match &function.kind {
-        ExprKind::Call(call) if SPREAD.contains(&call.name.name()) => {
-            let kind = ExprKind::Call(Box::new(spread(call, function.at)));
+        ExprKind::Call(call) if ARRAY_BACKED_FUNCTIONS.contains(&call.name.name()) => {
+            let kind = ExprKind::Call(Box::new(wrap_in_unnest(call, function.at)));
             vec![ast::Expr { kind, at: function.at }]
         }
         ExprKind::Call(call) if call.name.name() == "unnest" && call.args.len() > 1 => {
@@ -314,14 +330,14 @@ fn separated(function: &ast::Expr) -> Vec<ast::Expr> {
 }
 
 /// The set-returning calls of a select list, and the output column of each call that has been added to the query tree.
-pub(super) struct Sets {
-    items: Vec<RowsItem>,
+pub(super) struct SetReturningCalls {
+    items: Vec<FunctionScanItem>,
     places: Vec<Option<usize>>,
 }
 
-impl Sets {
-    pub(super) fn new(items: Vec<RowsItem>) -> Sets {
-        Sets { places: vec![None; items.len()], items }
+impl SetReturningCalls {
+    pub(super) fn new(items: Vec<FunctionScanItem>) -> SetReturningCalls {
+        SetReturningCalls { places: vec![None; items.len()], items }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -340,7 +356,7 @@ impl Sets {
     }
 
     /// Adds `ProjectSet` nodes for the calls that `exprs` contain.
-    pub(super) fn run_for<'e>(&mut self, rel: Rel, exprs: impl Iterator<Item = &'e Expr>) -> Rel {
+    pub(super) fn project_calls_in<'e>(&mut self, rel: Rel, exprs: impl Iterator<Item = &'e Expr>) -> Rel {
         let mut wanted = vec![false; self.items.len()];
         let mut open: Vec<usize> = exprs.flat_map(sets_in).collect();
         while let Some(n) = open.pop() {
@@ -352,7 +368,7 @@ impl Sets {
     }
 
     /// Adds `ProjectSet` nodes for all remaining calls.
-    pub(super) fn run_all(&mut self, rel: Rel) -> Rel {
+    pub(super) fn project_all_calls(&mut self, rel: Rel) -> Rel {
         self.run(rel, &vec![true; self.items.len()])
     }
 
@@ -376,25 +392,25 @@ impl Sets {
     }
 
     /// Replaces each call that has been added to the query tree with a reference to its output column.
-    pub(super) fn settle(&self, expr: &mut Expr) {
+    pub(super) fn replace_with_columns(&self, expr: &mut Expr) {
         settle(expr, &self.places);
     }
 }
 
 fn settle(expr: &mut Expr, places: &[Option<usize>]) {
-    if let Expr::Set(n) = expr {
+    if let Expr::SetReturning(n) = expr {
         if let Some(column) = places[*n] {
             *expr = Expr::Column(column);
         }
         return;
     }
-    expr.each_part_mut(&mut |part| settle(part, places));
+    expr.for_each_child_mut(&mut |part| settle(part, places));
 }
 
 fn sets_in(expr: &Expr) -> Vec<usize> {
     let mut found = Vec::new();
     expr.any(&mut |part| {
-        if let Expr::Set(n) = part {
+        if let Expr::SetReturning(n) = part {
             found.push(*n);
         }
         false

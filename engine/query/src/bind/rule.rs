@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogView, Commented, Relation, RuleInfo};
+use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, RuleInfo};
 use sextant_parser::ast;
-use sextant_parser::ast::{At, ColumnTarget, ExprKind, FromItem, QueryBody, Statement, Target};
+use sextant_parser::ast::{ColumnTarget, ExprKind, FromItem, QueryBody, SourcePosition, Statement, Target};
 use sextant_values::types::ROW_OF;
 use sextant_values::{RowField, RowShape, SqlResult, SqlType, sqlstate};
 
 use super::locking::Locks;
-use super::uses::counting;
+use super::uses::privilege_role;
 use super::{Binder, Scope, VariableNames, VariableType, Variables, undefined_table};
-use crate::rewrite::ROWS;
+use crate::rewrite::RULE_ROWS_ALIAS;
 
 impl Binder<'_> {
     /// Binds a rule action only to validate it. Its target need not be updatable, because the target may have rules of its own.
@@ -39,7 +39,7 @@ impl Binder<'_> {
     }
 
     /// Validates an action of a new rule.
-    pub fn check_action(mut self, action: &Statement, rows: Arc<Variables>) -> SqlResult<()> {
+    pub fn check_rule_action(mut self, action: &Statement, rows: Arc<Variables>) -> SqlResult<()> {
         self.variables = Some(rows);
         self.action(action)
     }
@@ -53,7 +53,7 @@ impl Binder<'_> {
 
     /// Returns a statement's RETURNING list with each `*` expanded, so that its meaning does not change when rewriting adds FROM
     /// items.
-    pub fn returning_spelled_out(&mut self, change: &Statement) -> SqlResult<Vec<Target>> {
+    pub fn expanded_returning(&mut self, change: &Statement) -> SqlResult<Vec<Target>> {
         let (table, alias, from, returning): (_, Option<&str>, &[FromItem], _) = match change {
             Statement::Insert(insert) => (&insert.table, insert.alias.as_deref(), &[], &insert.returning),
             Statement::Update(update) => {
@@ -91,14 +91,14 @@ impl Binder<'_> {
                 let crate::expr::Expr::Column(n) = output.typed.expr else { continue };
                 let column = &scope.columns[n];
                 let kind = ExprKind::Column(vec![column.table.clone(), column.name.clone()]);
-                spelled.push(Target { value: ast::Expr { kind, at: At(0) }, alias: None });
+                spelled.push(Target { value: ast::Expr { kind, at: SourcePosition(0) }, alias: None });
             }
         }
         Ok(spelled)
     }
 
     /// Gives an INSERT without a column list an explicit one, because columns may be added to the relation later.
-    pub fn name_columns(mut self, action: &mut Statement, rows: Arc<Variables>) -> SqlResult<()> {
+    pub fn add_insert_column_list(mut self, action: &mut Statement, rows: Arc<Variables>) -> SqlResult<()> {
         let Statement::Insert(insert) = action else { return Ok(()) };
         let Some(source) = insert.source.as_deref().filter(|_| insert.columns.is_empty()) else {
             return Ok(());
@@ -112,7 +112,8 @@ impl Binder<'_> {
         };
         let Some(relation) = self.find(&insert.table)? else { return Ok(()) };
         let live = relation.columns().iter().filter(|column| !column.dropped).take(width);
-        let target = |name: &String| ColumnTarget { name: name.clone(), path: Vec::new(), at: At(0) };
+        let target =
+            |name: &String| ColumnTarget { name: name.clone(), path: Vec::new(), at: SourcePosition(0) };
         insert.columns = live.map(|column| target(&column.name)).collect();
         Ok(())
     }
@@ -127,8 +128,8 @@ impl Binder<'_> {
     }
 
     /// Makes the binder check privileges as the owner of the rule's relation.
-    pub fn with_rule_of(&mut self, relation: u32) {
-        self.whose = counting(&self.view, self.view.owner_of(Commented::Relation(relation, 0)));
+    pub fn use_rule_owner_privileges(&mut self, relation: u32) {
+        self.whose = privilege_role(&self.view, self.view.owner_of(ObjectAddress::Relation(relation, 0)));
     }
 
     /// Runs `f` with the session's privileges if the FROM item is the subquery that holds the user's original statement.
@@ -138,8 +139,8 @@ impl Binder<'_> {
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
     ) -> SqlResult<T> {
         match item {
-            FromItem::Query { alias: Some(alias), .. } if alias.name == ROWS => {
-                self.with_rights_of(self.session, f)
+            FromItem::Query { alias: Some(alias), .. } if alias.name == RULE_ROWS_ALIAS => {
+                self.with_privileges_of(self.session, f)
             }
             _ => f(self),
         }
@@ -147,7 +148,7 @@ impl Binder<'_> {
 }
 
 /// Returns the `old` and `new` rows of a rule as variables.
-pub fn rule_variables(rule: &RuleInfo, view: &CatalogView) -> Arc<Variables> {
+pub fn rule_variables(rule: &RuleInfo, view: &CatalogSnapshot) -> Arc<Variables> {
     let field = |(name, _, ty): (String, usize, SqlType)| RowField { name, ty };
     let fields = rule.columns(view).into_iter().map(field).collect();
     let shape = Arc::new(RowShape { ty: SqlType::of(rule.relation + ROW_OF), fields });

@@ -3,31 +3,31 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogView, CheckInfo, ColumnInfo, Formula, Partitions, TableInfo, limits, stored_expr,
+    CatalogSnapshot, CheckInfo, ColumnInfo, IndexExpr, Partitions, TableInfo, limits, stored_expr,
 };
 use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
-use super::{Binder, Scope, Typed};
+use super::{Binder, Scope, TypedExpr};
 use crate::expr::immutable::tree_of;
 use crate::expr::{DomainRules, Expr};
 
 /// The generated columns and constraints that apply to every new row of a table.
 #[derive(Debug, Default)]
-pub struct Rules {
+pub struct RowConstraints {
     /// Each generated column and its expression over the other columns.
     pub generated: Vec<(usize, Expr)>,
     /// The CHECK constraints, evaluated in name order.
-    pub checks: Vec<Check>,
+    pub checks: Vec<BoundCheck>,
     /// The partition constraint, if the table is a partition.
-    pub partition: Option<Membership>,
+    pub partition: Option<PartitionConstraint>,
     /// The domain columns and their constraints, for values that no bound expression has checked.
     pub domains: Vec<(usize, Arc<DomainRules>)>,
     /// The error for every new row, if a definition that the row needs could not be loaded.
     pub broken: Option<SqlError>,
 }
 
-impl Rules {
+impl RowConstraints {
     /// Returns the columns that the generation expressions and CHECK constraints reference.
     pub fn columns(&self) -> Vec<usize> {
         let generated = self.generated.iter().map(|(_, value)| value);
@@ -40,23 +40,23 @@ impl Rules {
 
 /// The partition constraint of a table, with one entry per ancestor from the parent upwards.
 #[derive(Debug)]
-pub struct Membership(pub Vec<Above>);
+pub struct PartitionConstraint(pub Vec<PartitionAncestor>);
 
 /// One level of a partition constraint: the ancestor's partitions, the OID of the partition that the row must belong to, and the
 /// positions of the ancestor's columns in the row.
-pub type Above = (Arc<Partitions>, u32, Vec<Option<usize>>);
+pub type PartitionAncestor = (Arc<Partitions>, u32, Vec<Option<usize>>);
 
 /// A CHECK constraint.
 #[derive(Debug)]
-pub struct Check {
+pub struct BoundCheck {
     pub name: String,
     pub condition: Expr,
 }
 
 impl Binder<'_> {
     /// Binds a table's generated columns and constraints.
-    pub fn rules(&mut self, table: &TableInfo) -> SqlResult<Rules> {
-        Ok(Rules { partition: self.membership(table), ..self.rules_without_bound(table)? })
+    pub fn row_constraints(&mut self, table: &TableInfo) -> SqlResult<RowConstraints> {
+        Ok(RowConstraints { partition: self.partition_constraint(table), ..self.rules_without_bound(table)? })
     }
 
     /// Returns the columns whose type is a domain with constraints, each with these constraints.
@@ -71,8 +71,9 @@ impl Binder<'_> {
     }
 
     /// Like `rules`, but without the partition constraint, which rows routed to the table already satisfy.
-    pub(super) fn rules_without_bound(&mut self, table: &TableInfo) -> SqlResult<Rules> {
-        let mut rules = Rules { broken: self.view.require_writable(table).err(), ..Rules::default() };
+    pub(super) fn rules_without_bound(&mut self, table: &TableInfo) -> SqlResult<RowConstraints> {
+        let mut rules =
+            RowConstraints { broken: self.view.require_writable(table).err(), ..RowConstraints::default() };
         for (n, column) in table.live_columns().filter(|(_, column)| column.generated) {
             rules.generated.push((n, self.stored_generation(table, column)?));
         }
@@ -80,7 +81,7 @@ impl Binder<'_> {
         for check in &table.checks {
             rules
                 .checks
-                .push(Check { name: check.name.clone(), condition: self.stored_check(table, check)? });
+                .push(BoundCheck { name: check.name.clone(), condition: self.stored_check(table, check)? });
         }
         Ok(rules)
     }
@@ -88,8 +89,8 @@ impl Binder<'_> {
     /// Binds the stored expression of a generated column.
     pub fn stored_generation(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<Expr> {
         let text = column.default.as_deref().unwrap_or("NULL");
-        let bound =
-            self.stored(|binder| binder.generation(table, column, &stored_expr::expression(text)?, false));
+        let bound = self
+            .bind_stored(|binder| binder.generation(table, column, &stored_expr::expression(text)?, false));
         bound.map_err(|error| {
             error.within(format!("generated column \"{}\" of relation \"{}\"", column.name, table.name))
         })
@@ -97,14 +98,15 @@ impl Binder<'_> {
 
     /// Binds the stored condition of a CHECK constraint.
     pub fn stored_check(&mut self, table: &TableInfo, check: &CheckInfo) -> SqlResult<Expr> {
-        let bound = self.stored(|binder| binder.check(table, &stored_expr::expression(&check.condition)?));
+        let bound =
+            self.bind_stored(|binder| binder.check(table, &stored_expr::expression(&check.condition)?));
         bound.map_err(|error| {
             error.within(format!("check constraint \"{}\" of relation \"{}\"", check.name, table.name))
         })
     }
 
     /// Returns the partition constraint of a table, or `None` if it is not a partition.
-    pub fn membership(&self, table: &TableInfo) -> Option<Membership> {
+    pub fn partition_constraint(&self, table: &TableInfo) -> Option<PartitionConstraint> {
         let mut levels = Vec::new();
         let (mut child, mut of) = (table.oid, table.partition_of.clone());
         while let Some(up) = of {
@@ -113,7 +115,7 @@ impl Binder<'_> {
             levels.push((self.view.partitions(parent)?, child, places));
             (child, of) = (parent.oid, parent.partition_of.clone());
         }
-        (!levels.is_empty()).then_some(Membership(levels))
+        (!levels.is_empty()).then_some(PartitionConstraint(levels))
     }
 
     /// Binds the condition of a CHECK constraint.
@@ -121,7 +123,7 @@ impl Binder<'_> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(condition, &Scope::of_table(table, &table.name))?;
         let condition = self.condition(typed, "CHECK")?;
-        self.refuse_outside(subqueries, &condition, "check constraint")?;
+        self.reject_subqueries_and_params(subqueries, &condition, "check constraint")?;
         Ok(condition)
     }
 
@@ -139,7 +141,7 @@ impl Binder<'_> {
             let message = "generation expression is not immutable";
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
-        Ok(self.value_of_declared(value, column.declared.as_deref())?.expr)
+        Ok(self.coerce_to_domain(value, column.declared.as_deref())?.expr)
     }
 
     /// Binds a generation expression and checks that it references no generated column.
@@ -148,10 +150,10 @@ impl Binder<'_> {
         table: &TableInfo,
         column: &ColumnInfo,
         value: &ast::Expr,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(value, &Scope::of_table(table, &table.name))?;
-        self.refuse_outside(subqueries, &typed.expr, "column generation expression")?;
+        self.reject_subqueries_and_params(subqueries, &typed.expr, "column generation expression")?;
         let value = self.assign_base(typed, column)?;
         let mut columns = Vec::new();
         value.expr.columns(&mut columns);
@@ -165,36 +167,41 @@ impl Binder<'_> {
     }
 
     /// Binds an expression over a row, without checking that it is valid in an index.
-    pub fn over_row(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<(Expr, SqlType)> {
+    pub fn row_expression(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<(Expr, SqlType)> {
         let typed = self.expr(expr, scope)?;
-        let typed = self.known(typed)?;
+        let typed = self.unknown_to_text(typed)?;
         Ok((typed.expr, typed.ty))
     }
 
     /// Binds and validates an index expression.
-    pub fn index_expression(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<Formula> {
+    pub fn index_expression(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
         self.no_aggregate = "aggregate functions are not allowed in index expressions";
         let subqueries = self.subqueries.len();
-        let (bound, _) = self.over_row(expr, &Scope::of_table(table, &table.name))?;
-        self.refuse_outside(subqueries, &bound, "index expression")?;
+        let (bound, _) = self.row_expression(expr, &Scope::of_table(table, &table.name))?;
+        self.reject_subqueries_and_params(subqueries, &bound, "index expression")?;
         refuse_mutable(&bound, "index expression")?;
-        formula(&self.view, table, &self.kept_text(expr)?, &bound)
+        formula(&self.view, table, &self.stored_expr_text(expr)?, &bound)
     }
 
     /// Binds and validates the predicate of a partial index.
-    pub fn index_predicate(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<Formula> {
+    pub fn index_predicate(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
         self.no_aggregate = "aggregate functions are not allowed in index predicates";
         let subqueries = self.subqueries.len();
         let typed = self.expr(expr, &Scope::of_table(table, &table.name))?;
         let bound = self.condition(typed, "WHERE")?;
-        self.refuse_outside(subqueries, &bound, "index predicate")?;
+        self.reject_subqueries_and_params(subqueries, &bound, "index predicate")?;
         refuse_mutable(&bound, "index predicate")?;
-        formula(&self.view, table, &self.kept_text(expr)?, &bound)
+        formula(&self.view, table, &self.stored_expr_text(expr)?, &bound)
     }
 
     /// Rejects subqueries and parameters in an expression that may depend only on one row. `subqueries` is the subquery count from
     /// before the expression was bound.
-    pub(super) fn refuse_outside(&self, subqueries: usize, expr: &Expr, place: &str) -> SqlResult<()> {
+    pub(super) fn reject_subqueries_and_params(
+        &self,
+        subqueries: usize,
+        expr: &Expr,
+        place: &str,
+    ) -> SqlResult<()> {
         if self.subqueries.len() > subqueries || expr.has_subquery() {
             let message = format!("cannot use subquery in {place}");
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
@@ -225,13 +232,13 @@ fn refuse_mutable(expr: &Expr, place: &str) -> SqlResult<()> {
 }
 
 /// Builds the stored form of an index expression, and checks that it has the same meaning in every session.
-fn formula(view: &Arc<CatalogView>, table: &TableInfo, text: &str, bound: &Expr) -> SqlResult<Formula> {
+fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &Expr) -> SqlResult<IndexExpr> {
     limits::check(bound.depth(), limits::INDEX_EXPRESSION_DEPTH_MAX, "too deep an expression for an index")?;
     if bound.has_subplan() {
         return Err(SqlError::unsupported("an index on a function whose body is not a single expression")
             .hint("Write it as one SELECT, or with IF and RETURN alone; or index a generated column."));
     }
-    let formula = Formula::of_text(text, &table.name, &table.columns, view)?;
+    let formula = IndexExpr::from_text(text, &table.name, &table.columns, view)?;
     if tree_of(&formula) != bound {
         return Err(SqlError::unsupported("an index on a literal whose value depends on the time zone")
             .hint("Write the literal with its offset from UTC."));

@@ -11,19 +11,19 @@ use super::figure::output_name;
 use super::locking::{Locks, is_hidden, is_id};
 use super::operator::symbol_of;
 use super::rel::{Rel, SortKey};
-use super::rows::Sets;
-use super::{Binder, BoundQuery, Scope, ScopeColumn, Typed};
+use super::rows::SetReturningCalls;
+use super::{Binder, BoundQuery, Scope, ScopeColumn, TypedExpr};
 use crate::Column;
 use crate::expr::Expr;
 
 /// A column of a select list.
 pub(super) struct Output {
-    pub(super) typed: Typed,
+    pub(super) typed: TypedExpr,
     pub(super) name: String,
 }
 
 /// The unbound ORDER BY, LIMIT and OFFSET clauses of a query.
-pub(super) struct Tail<'q> {
+pub(super) struct TrailingClauses<'q> {
     pub(super) order: &'q [SortBy],
     pub(super) limit: Option<&'q ast::Expr>,
     pub(super) offset: Option<&'q ast::Expr>,
@@ -34,15 +34,21 @@ pub(super) struct Tail<'q> {
     pub(super) open: bool,
 }
 
-impl<'q> Tail<'q> {
+impl<'q> TrailingClauses<'q> {
     /// Extracts the trailing clauses of a query.
-    pub(super) fn of(query: &'q ast::Query) -> SqlResult<Tail<'q>> {
+    pub(super) fn of(query: &'q ast::Query) -> SqlResult<TrailingClauses<'q>> {
         let ties = query.limit.as_ref().is_some_and(|limit| limit.with_ties);
         if ties && query.order_by.is_empty() {
             return Err(SqlError::syntax("WITH TIES cannot be specified without ORDER BY clause"));
         }
         let limit = query.limit.as_ref().and_then(|limit| limit.count.as_ref());
-        Ok(Tail { order: &query.order_by, limit, offset: query.offset.as_deref(), ties, open: false })
+        Ok(TrailingClauses {
+            order: &query.order_by,
+            limit,
+            offset: query.offset.as_deref(),
+            ties,
+            open: false,
+        })
     }
 }
 
@@ -50,11 +56,11 @@ impl Binder<'_> {
     pub(super) fn select(
         &mut self,
         select: &ast::Select,
-        tail: &Tail<'_>,
+        tail: &TrailingClauses<'_>,
         locks: &Locks<'_>,
     ) -> SqlResult<BoundQuery> {
-        refuse_rare(select)?;
-        let locks = &locks.naming_places(self.names_places);
+        reject_select_into(select)?;
+        let locks = &locks.with_system_columns(self.uses_system_columns);
         let (mut rel, scope) = self.from(&select.from, locks)?;
         locks.check_names(&scope)?;
         let outer = self.aggregates.take();
@@ -99,9 +105,9 @@ impl Binder<'_> {
         };
         let calls = std::mem::replace(&mut self.aggregates, outer).unwrap_or_default();
         let grouping = self.grouping(select.group_by.as_ref(), &outputs[..shown], &scope)?;
-        outputs.iter_mut().for_each(|output| self.name_record(&mut output.typed));
+        outputs.iter_mut().for_each(|output| self.register_record_type(&mut output.typed));
         let mut windows = self.windows.take().unwrap_or_default();
-        let mut sets = Sets::new(self.sets.take().unwrap_or_default());
+        let mut sets = SetReturningCalls::new(self.sets.take().unwrap_or_default());
         let is_grouping = |output: &Output| output.typed.expr.any(&mut |e| matches!(e, Expr::Grouping(_)));
         let is_grouped = select.group_by.is_some()
             || !calls.is_empty()
@@ -126,13 +132,15 @@ impl Binder<'_> {
         }
         if !windows.is_empty() {
             // Set-returning functions are evaluated after window functions, except for those that the windows reference.
-            rel = sets.run_for(rel, windows.exprs());
-            exprs_of(&mut outputs).chain(windows.exprs_mut()).for_each(|expr| sets.settle(expr));
+            rel = sets.project_calls_in(rel, windows.exprs());
+            exprs_of(&mut outputs)
+                .chain(windows.exprs_mut())
+                .for_each(|expr| sets.replace_with_columns(expr));
             rel = windows.apply(rel, exprs_of(&mut outputs).chain(sets.args_mut()));
         }
         if !sets.is_empty() {
-            rel = sets.run_all(rel);
-            exprs_of(&mut outputs).for_each(|expr| sets.settle(expr));
+            rel = sets.project_all_calls(rel);
+            exprs_of(&mut outputs).for_each(|expr| sets.replace_with_columns(expr));
         }
         let columns = columns(&outputs[..shown], &scope, is_grouped);
         let is_distinct = select.distinct == Some(Distinct::Rows);
@@ -145,17 +153,18 @@ impl Binder<'_> {
         let (marks, behind) = self.lock_marks(&scope, locks, outputs.len())?;
         let first_id = outputs.len();
         // After grouping or DISTINCT, an output row no longer corresponds to a single table row.
-        let is_row = !is_grouped && select.distinct.is_none() && locks.gives_places();
+        let is_row = !is_grouped && select.distinct.is_none() && locks.outputs_row_ids();
         let ids = scope.columns.iter().enumerate().filter(|(_, column)| is_row && is_id(column));
         // A cursor can locate rows only in a plain table, not in one with partitions or child tables.
-        let table_of = |id: &ScopeColumn| if scope.is_spread(&id.table) { 0 } else { id.table_oid };
-        let places = locks.wants_places().then(|| ids.clone().map(|(_, id)| table_of(id)).collect());
+        let table_of =
+            |id: &ScopeColumn| if scope.has_table_oid_column(&id.table) { 0 } else { id.table_oid };
+        let places = locks.needs_cursor_row_ids().then(|| ids.clone().map(|(_, id)| table_of(id)).collect());
         let hidden = ids.map(|(n, _)| n).chain(behind);
         outputs.extend(hidden.map(|n| Output { typed: scope.typed(n), name: String::new() }));
         let types: Vec<SqlType> = outputs.iter().map(|o| o.typed.ty).collect();
         rel = Rel::Project(Box::new(rel), outputs.into_iter().map(|o| o.typed.expr).collect());
         if is_distinct {
-            rel = Rel::Distinct(Box::new(rel), self.all_told_apart(&types)?);
+            rel = Rel::Distinct(Box::new(rel), self.equality_types(&types)?);
         }
         // Rows with equal DISTINCT ON keys must be adjacent. The remaining ORDER BY keys decide which of them is kept.
         let sorts = |key: &SortKey, (n, ty): &(usize, SqlType)| {
@@ -184,14 +193,15 @@ impl Binder<'_> {
             let kept = (0..shown).chain(first_id..first_id + places);
             rel = Rel::Project(Box::new(rel), kept.map(Expr::Column).collect());
         }
-        self.places = places.unwrap_or_default();
+        self.cursor_tables = places.unwrap_or_default();
         Ok(BoundQuery { rel, columns })
     }
 
     /// Binds a select list. Literals and parameters that are still untyped become text.
     pub(super) fn outputs(&mut self, items: &[Target], scope: &Scope) -> SqlResult<Vec<Output>> {
         let outputs = self.open_outputs(items, scope)?;
-        let known = |output: Output| Ok(Output { typed: self.known(output.typed)?, name: output.name });
+        let known =
+            |output: Output| Ok(Output { typed: self.unknown_to_text(output.typed)?, name: output.name });
         outputs.into_iter().map(known).collect()
     }
 
@@ -201,7 +211,7 @@ impl Binder<'_> {
         for Target { value, alias } in items {
             if let ExprKind::AllFields(row) = &value.kind {
                 let row = self.expr(row, scope)?;
-                let fields = self.all_fields(&row).map_err(|error| self.placed(error, value.at))?;
+                let fields = self.all_fields(&row).map_err(|error| self.with_position(error, value.at))?;
                 self.note_in(|notes| {
                     notes.fields.insert(value.at.0, fields.iter().map(|(name, _)| name.clone()).collect());
                 });
@@ -218,14 +228,14 @@ impl Binder<'_> {
             if outputs.len() == before
                 && let Some(row) = self.variable(table)
             {
-                let fields = self.all_fields(&row?).map_err(|error| self.placed(error, value.at))?;
+                let fields = self.all_fields(&row?).map_err(|error| self.with_position(error, value.at))?;
                 outputs.extend(fields.into_iter().map(|(name, typed)| Output { typed, name }));
                 continue;
             }
             if outputs.len() == before
                 && let Some(table) = table.last()
             {
-                outputs.extend(self.all_around(table));
+                outputs.extend(self.expand_outer_star(table));
             }
             if outputs.len() == before {
                 let error = match table.last() {
@@ -236,7 +246,7 @@ impl Binder<'_> {
                         SqlError::new(sqlstate::UNDEFINED_TABLE, message)
                     }
                 };
-                return Err(self.placed(error, value.at));
+                return Err(self.with_position(error, value.at));
             }
         }
         let of_scope = outputs.iter().filter_map(|output| match output.typed.expr {
@@ -260,24 +270,27 @@ impl Binder<'_> {
             let (n, ty) = match self.output_reference(&item.value, &outputs[..shown], "ORDER BY")? {
                 Some(n) => {
                     // A sort key needs a resolved type.
-                    outputs[n].typed = self.known(outputs[n].typed.clone())?;
+                    outputs[n].typed = self.unknown_to_text(outputs[n].typed.clone())?;
                     (n, outputs[n].typed.ty)
                 }
                 None => {
                     let typed = self.expr(&item.value, scope)?;
-                    let typed = self.known(typed)?;
+                    let typed = self.unknown_to_text(typed)?;
                     let ty = typed.ty;
                     // The sort key may have a different collation than the same column in the select list.
-                    (place(typed, outputs), ty)
+                    (find_or_add_output(typed, outputs), ty)
                 }
             };
             if !ty.is_comparable() {
-                let message = format!("could not identify an ordering operator for type {}", self.shown(ty));
+                let message = format!(
+                    "could not identify an ordering operator for type {}",
+                    self.type_display_name(ty)
+                );
                 let error = SqlError::new(sqlstate::UNDEFINED_FUNCTION, message)
                     .hint("Use an explicit ordering operator or modify the query.");
-                return Err(self.placed(error, item.value.at));
+                return Err(self.with_position(error, item.value.at));
             }
-            let ty = self.arranged(ty).map_err(|error| self.placed(error, item.value.at))?;
+            let ty = self.sort_key_type(ty).map_err(|error| self.with_position(error, item.value.at))?;
             keys.push(sort_key(n, ordered_by(item, ty), key_order(item)?));
         }
         Ok(keys)
@@ -293,12 +306,12 @@ impl Binder<'_> {
         let shown = outputs.len();
         keys.iter()
             .map(|key| match self.output_reference(key, &outputs[..shown], "DISTINCT ON")? {
-                Some(n) => Ok((n, self.arranged(outputs[n].typed.ty)?)),
+                Some(n) => Ok((n, self.sort_key_type(outputs[n].typed.ty)?)),
                 None => {
                     let typed = self.expr(key, scope)?;
-                    let typed = self.known(typed)?;
-                    let ty = self.arranged(typed.ty)?;
-                    Ok((place(typed, outputs), ty))
+                    let typed = self.unknown_to_text(typed)?;
+                    let ty = self.sort_key_type(typed.ty)?;
+                    Ok((find_or_add_output(typed, outputs), ty))
                 }
             })
             .collect()
@@ -316,11 +329,12 @@ impl Binder<'_> {
                 let position = usize::try_from(*n).ok().filter(|n| (1..=outputs.len()).contains(n));
                 position.map(|n| Some(n - 1)).ok_or_else(|| {
                     let message = format!("{clause} position {n} is not in select list");
-                    self.placed(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message), expr.at)
+                    self.with_position(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message), expr.at)
                 })
             }
             ExprKind::Literal(literal) if !matches!(literal, Literal::Bool(_)) => {
-                Err(self.placed(SqlError::syntax(format!("non-integer constant in {clause}")), expr.at))
+                Err(self
+                    .with_position(SqlError::syntax(format!("non-integer constant in {clause}")), expr.at))
             }
             ExprKind::Column(names) => {
                 let [name] = &names[..] else { return Ok(None) };
@@ -328,7 +342,9 @@ impl Binder<'_> {
                 let Some((n, first)) = found.next() else { return Ok(None) };
                 if found.any(|(_, other)| other.typed.expr != first.typed.expr) {
                     let message = format!("{clause} \"{name}\" is ambiguous");
-                    return Err(self.placed(SqlError::new(sqlstate::AMBIGUOUS_COLUMN, message), expr.at));
+                    return Err(
+                        self.with_position(SqlError::new(sqlstate::AMBIGUOUS_COLUMN, message), expr.at)
+                    );
                 }
                 Ok(Some(n))
             }
@@ -337,7 +353,7 @@ impl Binder<'_> {
     }
 
     /// Binds LIMIT and OFFSET, which are bigint expressions without column references.
-    pub(super) fn limit(&mut self, rel: Rel, tail: &Tail<'_>) -> SqlResult<Rel> {
+    pub(super) fn limit(&mut self, rel: Rel, tail: &TrailingClauses<'_>) -> SqlResult<Rel> {
         if tail.limit.is_none() && tail.offset.is_none() {
             return Ok(rel);
         }
@@ -358,7 +374,7 @@ impl Binder<'_> {
         let offset = tail.offset.map(|e| bind(e, "OFFSET")).transpose()?;
         match (order_of(&rel), limit) {
             (Some(keys), Some(limit)) if tail.ties => {
-                Ok(Rel::Ties { keys: keys.to_vec(), input: Box::new(rel), limit, offset })
+                Ok(Rel::LimitWithTies { keys: keys.to_vec(), input: Box::new(rel), limit, offset })
             }
             (_, limit) => Ok(Rel::Limit { input: Box::new(rel), limit, offset }),
         }
@@ -406,7 +422,7 @@ fn exprs_of(outputs: &mut [Output]) -> impl Iterator<Item = &mut Expr> {
 }
 
 /// Returns the position of an expression in the select list, appending it if necessary.
-pub(super) fn place(typed: Typed, outputs: &mut Vec<Output>) -> usize {
+pub(super) fn find_or_add_output(typed: TypedExpr, outputs: &mut Vec<Output>) -> usize {
     outputs.iter().position(|o| o.typed.expr == typed.expr).unwrap_or_else(|| {
         outputs.push(Output { typed, name: String::new() });
         outputs.len() - 1
@@ -419,7 +435,7 @@ pub(super) fn all_columns(scope: &Scope, table: Option<&str>, outputs: &mut Vec<
         let is_its = |c: &ScopeColumn| c.table == table && !c.name.is_empty() && !is_hidden(c);
         (0..scope.columns.len()).filter(|n| is_its(&scope.columns[*n])).collect()
     };
-    for n in table.map_or_else(|| scope.shown(), of_table) {
+    for n in table.map_or_else(|| scope.star_columns(), of_table) {
         outputs.push(Output { typed: scope.typed(n), name: scope.columns[n].name.clone() });
     }
 }
@@ -442,7 +458,7 @@ pub(super) fn returning_columns(outputs: &[Output], scope: &Scope) -> Vec<Column
     columns(outputs, scope, false)
 }
 
-fn refuse_rare(select: &ast::Select) -> SqlResult<()> {
+fn reject_select_into(select: &ast::Select) -> SqlResult<()> {
     match select.into {
         Some(_) => Err(SqlError::unsupported("SELECT INTO")),
         None => Ok(()),

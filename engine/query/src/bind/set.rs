@@ -7,8 +7,8 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::locking::Locks;
 use super::rel::{Rel, SetOperation};
-use super::select::Tail;
-use super::{Binder, BoundQuery, Scope, Typed};
+use super::select::TrailingClauses;
+use super::{Binder, BoundQuery, Scope, TypedExpr};
 use crate::Column;
 use crate::expr::cast::Context;
 use crate::expr::{Cast, Expr};
@@ -21,16 +21,16 @@ impl Binder<'_> {
     pub(super) fn bare_body(&mut self, query: &ast::Query, part: bool) -> SqlResult<BoundQuery> {
         match &query.body {
             QueryBody::Select(select) => {
-                let tail = Tail { order: &[], limit: None, offset: None, ties: false, open: part };
+                let tail = TrailingClauses { order: &[], limit: None, offset: None, ties: false, open: part };
                 self.select(select, &tail, &Locks::none())
             }
             QueryBody::Values(rows) => self.values(rows),
             QueryBody::SetOperations { first, rest } => {
                 let count = rest.len();
                 limits::check(count, limits::SET_OPERATIONS_MAX, "too many set operations in one query")?;
-                let mut bound = self.part(first)?;
+                let mut bound = self.set_operation_branch(first)?;
                 for operation in rest {
-                    let right = self.part(&operation.right)?;
+                    let right = self.set_operation_branch(&operation.right)?;
                     bound = self.set_operation(operation.op, operation.all, bound, right)?;
                 }
                 Ok(bound)
@@ -38,7 +38,7 @@ impl Binder<'_> {
         }
     }
 
-    pub(super) fn part(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
+    pub(super) fn set_operation_branch(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
         self.nested(|binder| match is_bare(query) {
             true => binder.bare_body(query, true),
             false => binder.query(query),
@@ -46,13 +46,13 @@ impl Binder<'_> {
     }
 
     fn values(&mut self, values: &[Vec<ast::Expr>]) -> SqlResult<BoundQuery> {
-        let mut by_column: Vec<Vec<Typed>> = Vec::new();
+        let mut by_column: Vec<Vec<TypedExpr>> = Vec::new();
         for (n, row) in values.iter().enumerate() {
             let fields = self.without_sets(NO_SETS, |binder| binder.fields(row, &Scope::default()))?;
             if n == 0 {
                 by_column.resize_with(fields.len(), Vec::new);
             } else if fields.len() != by_column.len() {
-                return Err(self.uneven(row));
+                return Err(self.values_length_error(row));
             }
             by_column.iter_mut().zip(fields).for_each(|(column, field)| column.push(field));
         }
@@ -70,8 +70,8 @@ impl Binder<'_> {
     }
 
     /// Returns the error for a VALUES row whose length differs from that of the first row.
-    pub(super) fn uneven(&self, row: &[ast::Expr]) -> SqlError {
-        self.placed(
+    pub(super) fn values_length_error(&self, row: &[ast::Expr]) -> SqlError {
+        self.with_position(
             SqlError::syntax("VALUES lists must all be the same length"),
             row.first().map(ast::Expr::leftmost),
         )
@@ -97,7 +97,11 @@ impl Binder<'_> {
             let ty = crate::functions::common_type(&[a.ty, b.ty]).ok_or_else(|| {
                 SqlError::new(
                     sqlstate::DATATYPE_MISMATCH,
-                    format!("{word} types {} and {} cannot be matched", self.shown(a.ty), self.shown(b.ty)),
+                    format!(
+                        "{word} types {} and {} cannot be matched",
+                        self.type_display_name(a.ty),
+                        self.type_display_name(b.ty)
+                    ),
                 )
             })?;
             let compares = !(all && operation == SetOperation::Union);
@@ -107,7 +111,7 @@ impl Binder<'_> {
         let (left, right) = (self.settled(left, &types)?, self.settled(right, &types)?);
         let (left, right) = (converted(left, &types), converted(right, &types));
         let types =
-            if all && operation == SetOperation::Union { types } else { self.all_told_apart(&types)? };
+            if all && operation == SetOperation::Union { types } else { self.equality_types(&types)? };
         let rel = match operation {
             SetOperation::Union if all => append(left, right),
             SetOperation::Union => Rel::Distinct(Box::new(append(undistinct(left, &types), right)), types),
@@ -121,7 +125,7 @@ impl Binder<'_> {
         let Rel::Project(_, exprs) = &mut query.rel else { return Ok(query) };
         for ((column, expr), ty) in query.columns.iter_mut().zip(exprs).zip(types) {
             if column.ty.oid == oids::UNKNOWN {
-                let literal = Typed::new(std::mem::replace(expr, Expr::Const(Datum::Null)), column.ty);
+                let literal = TypedExpr::new(std::mem::replace(expr, Expr::Const(Datum::Null)), column.ty);
                 *expr = self.coerce(literal, *ty, Context::Implicit)?.expr;
                 column.ty = *ty;
             }
@@ -174,7 +178,7 @@ fn converted(query: BoundQuery, types: &[SqlType]) -> Rel {
                 from: c.ty,
                 to: *ty,
                 explicit: false,
-                of: None,
+                enum_type: None,
             }))
         })
         .collect();

@@ -7,10 +7,10 @@ use sextant_parser::ast::ExprKind;
 use sextant_values::{RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::rel::Rel;
-use super::{Binder, BoundQuery, Scope, Subquery, SubqueryKind, Typed};
+use super::{Binder, BoundQuery, Scope, Subquery, SubqueryKind, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Comparison, Expr, ListId, Quantified};
-use crate::subquery::{OuterSubquery, SubPlan};
+use crate::subquery::{CorrelatedSubquery, SubPlan};
 
 impl Binder<'_> {
     /// Binds a subquery with `scope` as its enclosing query level. Also returns its outer references.
@@ -20,13 +20,13 @@ impl Binder<'_> {
         scope: &Scope,
     ) -> SqlResult<(BoundQuery, Vec<Expr>)> {
         self.within_expressions += 1;
-        let bound = self.looking_at(scope, |binder| binder.nested(|binder| binder.query(query)));
+        let bound = self.with_outer_scope(scope, |binder| binder.nested(|binder| binder.query(query)));
         self.within_expressions -= 1;
         bound
     }
 
     /// Returns the expression that evaluates a subquery. An uncorrelated subquery normally runs once, before the statement.
-    pub(super) fn place_subquery(&mut self, subquery: Subquery, args: Vec<Expr>) -> Expr {
+    pub(super) fn subquery_expr(&mut self, subquery: Subquery, args: Vec<Expr>) -> Expr {
         let is_list = subquery.kind == SubqueryKind::List;
         let waits =
             || !subquery.rel.working_tables().is_empty() || self.is_conditional && subquery.rel.is_volatile();
@@ -34,7 +34,7 @@ impl Binder<'_> {
             self.subqueries.push(subquery);
             return Expr::Subquery(self.subqueries.len() - 1);
         }
-        let query = Arc::new(OuterSubquery::new(subquery, self.ctx.paths().rewrites));
+        let query = Arc::new(CorrelatedSubquery::new(subquery, self.ctx.paths().rewrites));
         Expr::SubPlan(Box::new(SubPlan { query, args }))
     }
 
@@ -47,18 +47,18 @@ impl Binder<'_> {
     }
 
     /// Binds a scalar subquery, `(SELECT ...)`.
-    pub(super) fn scalar_subquery(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn scalar_subquery(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<TypedExpr> {
         let (bound, args) = self.subquery(query, scope)?;
         let [column] = &bound.columns[..] else {
             return Err(SqlError::syntax("subquery must return only one column"));
         };
         let ty = column.ty;
         let scalar = Subquery { rel: bound.rel, kind: SubqueryKind::Scalar, ty };
-        Ok(Typed::new(self.place_subquery(scalar, args), ty))
+        Ok(TypedExpr::new(self.subquery_expr(scalar, args), ty))
     }
 
     /// Binds `ARRAY(SELECT ...)`.
-    pub(super) fn array_of_query(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn array_of_query(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<TypedExpr> {
         let (bound, args) = self.subquery(query, scope)?;
         let [column] = &bound.columns[..] else {
             return Err(SqlError::syntax("subquery must return only one column"));
@@ -66,19 +66,19 @@ impl Binder<'_> {
         let ty = column.ty;
         let result = if ty.is_array() { Some(ty) } else { ty.plain().array() };
         let result = result.ok_or_else(|| {
-            let message = format!("could not find array type for data type {}", self.shown(ty));
+            let message = format!("could not find array type for data type {}", self.type_display_name(ty));
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
         })?;
         let array = Subquery { rel: bound.rel, kind: SubqueryKind::Array, ty };
-        Ok(Typed::new(self.place_subquery(array, args), result))
+        Ok(TypedExpr::new(self.subquery_expr(array, args), result))
     }
 
     /// Binds a single-row subquery and returns one expression per column. The subquery runs once for all of them.
-    pub(super) fn row_subquery(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<Vec<Typed>> {
+    pub(super) fn row_subquery(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<Vec<TypedExpr>> {
         let (bound, args) = self.subquery(query, scope)?;
         let types: Vec<SqlType> = bound.columns.iter().map(|column| column.ty).collect();
         let subquery = Subquery { rel: as_rows(bound), kind: SubqueryKind::Scalar, ty: SqlType::RECORD };
-        let row = self.place_subquery(subquery, args);
+        let row = self.subquery_expr(subquery, args);
         Ok(fields_of(&row, &types))
     }
 
@@ -89,7 +89,7 @@ impl Binder<'_> {
         query: &ast::Query,
         not: bool,
         scope: &Scope,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         if let ExprKind::Row { fields, .. } = &needle.kind {
             let op = if not { Comparison::Ne } else { Comparison::Eq };
             return self.row_quantified(fields, op, not, query, scope);
@@ -99,8 +99,8 @@ impl Binder<'_> {
         let [column] = &bound.columns[..] else {
             return Err(SqlError::syntax("subquery has too many columns"));
         };
-        let element = Typed::new(Expr::Column(0), column.ty);
-        let (needle, element, ty) = self.comparable("=", needle, element)?;
+        let element = TypedExpr::new(Expr::Column(0), column.ty);
+        let (needle, element, ty) = self.coerce_for_comparison("=", needle, element)?;
         // The subquery's values are looked up with the collation of the comparison.
         let column = SqlType { collation: ty.collation, ..column.ty };
         // A cast of the subquery's values is evaluated inside the subquery.
@@ -114,7 +114,7 @@ impl Binder<'_> {
             return Ok(condition(Expr::InSubquery(Box::new(needle), list, ty, not)));
         }
         let elements = Subquery { rel, kind: SubqueryKind::Elements, ty: column };
-        let array = self.place_subquery(elements, args);
+        let array = self.subquery_expr(elements, args);
         let test = Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(0), Expr::Column(1))));
         let any = Expr::Quantified(Box::new(Quantified {
             id: ListId::new(),
@@ -127,13 +127,13 @@ impl Binder<'_> {
     }
 
     /// Binds `left op ANY (SELECT ...)` and `left op ALL (SELECT ...)`.
-    pub(super) fn of_query(
+    pub(super) fn quantified_subquery(
         &mut self,
         (symbol, all): (&str, bool),
         left: &ast::Expr,
         query: &ast::Query,
         scope: &Scope,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         if let (ExprKind::Row { fields, .. }, Some(op)) = (&left.kind, Comparison::of_symbol(symbol)) {
             return self.row_quantified(fields, op, all, query, scope);
         }
@@ -147,11 +147,14 @@ impl Binder<'_> {
             oids::UNKNOWN => self.coerce(left, ty.plain(), Context::Implicit)?,
             _ => left,
         };
-        let test =
-            self.binary(symbol, Typed::new(Expr::Column(0), left.ty), Typed::new(Expr::Column(1), ty))?;
+        let test = self.binary(
+            symbol,
+            TypedExpr::new(Expr::Column(0), left.ty),
+            TypedExpr::new(Expr::Column(1), ty),
+        )?;
         let test = self.condition(test, "ANY/ALL")?;
         let elements = Subquery { rel: bound.rel, kind: SubqueryKind::Elements, ty };
-        let array = self.place_subquery(elements, args);
+        let array = self.subquery_expr(elements, args);
         Ok(condition(Expr::Quantified(Box::new(Quantified {
             id: ListId::new(),
             all,
@@ -170,7 +173,7 @@ impl Binder<'_> {
         all: bool,
         query: &ast::Query,
         scope: &Scope,
-    ) -> SqlResult<Typed> {
+    ) -> SqlResult<TypedExpr> {
         let left = self.exprs(fields, scope)?;
         let (bound, args) = self.subquery(query, scope)?;
         if left.len() != bound.columns.len() {
@@ -178,11 +181,11 @@ impl Binder<'_> {
             return Err(SqlError::syntax(format!("subquery has too {what} columns")));
         }
         let types: Vec<SqlType> = bound.columns.iter().map(|column| column.ty).collect();
-        let settle = |(value, ty): (Typed, &SqlType)| match value.ty.oid {
+        let settle = |(value, ty): (TypedExpr, &SqlType)| match value.ty.oid {
             oids::UNKNOWN => self.coerce(value, ty.plain(), Context::Implicit),
             _ => Ok(value),
         };
-        let left = left.into_iter().zip(&types).map(settle).collect::<SqlResult<Vec<Typed>>>()?;
+        let left = left.into_iter().zip(&types).map(settle).collect::<SqlResult<Vec<TypedExpr>>>()?;
         let left_types: Vec<SqlType> = left.iter().map(|value| value.ty).collect();
         let test = self.compare_rows(
             op,
@@ -190,7 +193,7 @@ impl Binder<'_> {
             fields_of(&Expr::Column(1), &types),
         )?;
         let elements = Subquery { rel: as_rows(bound), kind: SubqueryKind::Elements, ty: SqlType::RECORD };
-        let query = Arc::new(OuterSubquery::new(elements, self.ctx.paths().rewrites));
+        let query = Arc::new(CorrelatedSubquery::new(elements, self.ctx.paths().rewrites));
         let left = Expr::Row(
             Arc::new(RowShape::anonymous(&left_types)),
             left.into_iter().map(|value| value.expr).collect(),
@@ -201,7 +204,7 @@ impl Binder<'_> {
     }
 
     /// Binds one side of a row comparison, `(a, b)` or a subquery, and returns its fields.
-    pub(super) fn row_fields(&mut self, row: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<Typed>>> {
+    pub(super) fn row_fields(&mut self, row: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<TypedExpr>>> {
         match &row.kind {
             ExprKind::Row { fields, .. } => self.fields(fields, scope).map(Some),
             ExprKind::Subquery(query) => self.row_subquery(query, scope).map(Some),
@@ -213,9 +216,9 @@ impl Binder<'_> {
     pub(super) fn compare_rows(
         &mut self,
         op: Comparison,
-        left: Vec<Typed>,
-        right: Vec<Typed>,
-    ) -> SqlResult<Typed> {
+        left: Vec<TypedExpr>,
+        right: Vec<TypedExpr>,
+    ) -> SqlResult<TypedExpr> {
         if left.len() != right.len() {
             return Err(SqlError::syntax("unequal number of entries in row expressions"));
         }
@@ -223,7 +226,7 @@ impl Binder<'_> {
             let message = "cannot compare rows of zero length";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
-        let pairs: Vec<(Typed, Typed)> = left.into_iter().zip(right).collect();
+        let pairs: Vec<(TypedExpr, TypedExpr)> = left.into_iter().zip(right).collect();
         if matches!(op, Comparison::Eq | Comparison::Ne) {
             let parts = pairs.into_iter().map(|(a, b)| self.compare(op, a, b).map(|typed| typed.expr));
             let mut parts = parts.collect::<SqlResult<Vec<Expr>>>()?;
@@ -256,8 +259,8 @@ impl Binder<'_> {
     }
 }
 
-fn condition(expr: Expr) -> Typed {
-    Typed::new(expr, SqlType::BOOL)
+fn condition(expr: Expr) -> TypedExpr {
+    TypedExpr::new(expr, SqlType::BOOL)
 }
 
 /// Wraps each output row of a query in a single record value.
@@ -268,7 +271,7 @@ fn as_rows(bound: BoundQuery) -> Rel {
     Rel::Project(Box::new(bound.rel), vec![row])
 }
 
-fn fields_of(row: &Expr, types: &[SqlType]) -> Vec<Typed> {
-    let field = |(n, ty): (usize, &SqlType)| Typed::new(Expr::Field(Box::new(row.clone()), n), *ty);
+fn fields_of(row: &Expr, types: &[SqlType]) -> Vec<TypedExpr> {
+    let field = |(n, ty): (usize, &SqlType)| TypedExpr::new(Expr::Field(Box::new(row.clone()), n), *ty);
     types.iter().enumerate().map(field).collect()
 }

@@ -3,7 +3,7 @@
 use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::locking::{is_id, is_table};
-use super::{Binder, Scope, Typed};
+use super::{Binder, Scope, TypedExpr};
 use crate::expr::Expr;
 use crate::expr::cast::Context;
 
@@ -15,7 +15,7 @@ pub fn is_system_column(name: &str) -> bool {
 }
 
 /// Whether the statement text may mention a system column. False positives are possible.
-pub(super) fn are_named(source: &str) -> bool {
+pub(super) fn may_mention_system_columns(source: &str) -> bool {
     let ends = [b"ctid", b"eoid", b"xmin", b"xmax", b"cmin", b"cmax"];
     source.as_bytes().windows(4).any(|word| ends.iter().any(|end| word.eq_ignore_ascii_case(*end)))
 }
@@ -26,17 +26,17 @@ impl Binder<'_> {
         &mut self,
         (table, name): (Option<&str>, &str),
         scope: &Scope,
-    ) -> Option<SqlResult<Typed>> {
+    ) -> Option<SqlResult<TypedExpr>> {
         if !NAMES.contains(&name) {
             return None;
         }
         // In a null-extended row of an outer join, the row ID is NULL and so are the system columns.
         let nullable_id =
-            scope.hidden(table, is_id).filter(|n| scope.left_out.contains(&scope.columns[*n].table));
+            scope.hidden(table, is_id).filter(|n| scope.nullable_tables.contains(&scope.columns[*n].table));
         let constant = |datum, ty| {
-            let Some(id) = nullable_id else { return Some(Ok(Typed::new(Expr::Const(datum), ty))) };
+            let Some(id) = nullable_id else { return Some(Ok(TypedExpr::new(Expr::Const(datum), ty))) };
             let when = (Expr::IsNull(true, Box::new(Expr::Column(id))), Expr::Const(datum));
-            Some(Ok(Typed::new(Expr::Case(vec![when], Box::new(Expr::Const(Datum::Null))), ty)))
+            Some(Ok(TypedExpr::new(Expr::Case(vec![when], Box::new(Expr::Const(Datum::Null))), ty)))
         };
         let owner = scope.table_oid(table);
         if let (Some(owner), true) = (owner, self.sees_inserted) {
@@ -61,10 +61,10 @@ impl Binder<'_> {
                 Ok(typed) => typed,
                 Err(error) => return Some(Err(error)),
             },
-            None => Typed::new(Expr::Const(Datum::Oid(scope.columns[place].table_oid)), SqlType::OID),
+            None => TypedExpr::new(Expr::Const(Datum::Oid(scope.columns[place].table_oid)), SqlType::OID),
         };
         match name {
-            "ctid" => Some(Ok(Typed::new(Expr::Column(place), SqlType::TID))),
+            "ctid" => Some(Ok(TypedExpr::new(Expr::Column(place), SqlType::TID))),
             "xmin" => Some(self.call("_xmin_of_row", vec![of, scope.typed(place)])),
             "cmin" | "cmax" => Some(self.call("_cmin_of_row", vec![of, scope.typed(place)])),
             _ => constant(Datum::Oid(0), SqlType::XID),
@@ -72,12 +72,12 @@ impl Binder<'_> {
     }
 
     /// Binds `tableoid` for an inserted row. For a partitioned table, this is the partition that the row is routed to.
-    fn table_of_new_row(&mut self, owner: u32) -> SqlResult<Typed> {
-        let table = Typed::new(Expr::Const(Datum::Oid(owner)), SqlType::OID);
+    fn table_of_new_row(&mut self, owner: u32) -> SqlResult<TypedExpr> {
+        let table = TypedExpr::new(Expr::Const(Datum::Oid(owner)), SqlType::OID);
         let Some(divided) = self.view.table(owner).filter(|table| table.partitioning.is_some()) else {
             return Ok(table);
         };
-        let values = divided.columns.iter().enumerate().map(|(n, c)| Typed::new(Expr::Column(n), c.ty));
+        let values = divided.columns.iter().enumerate().map(|(n, c)| TypedExpr::new(Expr::Column(n), c.ty));
         self.call("_table_of_new_row", [table].into_iter().chain(values).collect())
     }
 }

@@ -1,10 +1,10 @@
 //! Built-in trigger functions, with PostgreSQL's OIDs. `tsvector_update_trigger` in particular is common in dumps.
 
-use sextant_catalog::{Firing, TableInfo, TriggerInfo, quoted, stored_expr};
+use sextant_catalog::{TableInfo, TriggerFiringTime, TriggerInfo, quoted, stored_expr};
 use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::{Binder, Does, Scope};
+use super::{Binder, Scope, TriggerAction};
 use crate::expr::cast::Context;
 
 /// A built-in trigger function.
@@ -12,23 +12,23 @@ use crate::expr::cast::Context;
 pub enum SystemTrigger {
     /// `tsvector_update_trigger`: computes a tsvector from other columns, with the text search configuration that its second
     /// argument names.
-    Words,
+    TsvectorUpdate,
     /// `tsvector_update_trigger_column`: computes a tsvector with the configuration that is stored in a column.
-    WordsByColumn,
+    TsvectorUpdateColumn,
     /// `suppress_redundant_updates_trigger`: skips updates that change nothing.
-    Redundant,
+    SuppressRedundantUpdates,
 }
 
 /// All built-in trigger functions, with their OIDs and names.
 pub(crate) const ALL: [(SystemTrigger, u32, &str); 3] = [
-    (SystemTrigger::Redundant, 1291, "suppress_redundant_updates_trigger"),
-    (SystemTrigger::Words, 3752, "tsvector_update_trigger"),
-    (SystemTrigger::WordsByColumn, 3753, "tsvector_update_trigger_column"),
+    (SystemTrigger::SuppressRedundantUpdates, 1291, "suppress_redundant_updates_trigger"),
+    (SystemTrigger::TsvectorUpdate, 3752, "tsvector_update_trigger"),
+    (SystemTrigger::TsvectorUpdateColumn, 3753, "tsvector_update_trigger_column"),
 ];
 
 impl SystemTrigger {
     /// Returns the OID of the built-in trigger function with this name.
-    pub fn named(name: &ast::ObjectName) -> Option<u32> {
+    pub fn oid_by_name(name: &ast::ObjectName) -> Option<u32> {
         let is_systems = matches!(name.schema(), None | Some("pg_catalog"));
         ALL.iter().find(|(.., known)| is_systems && *known == name.name()).map(|(_, oid, _)| *oid)
     }
@@ -50,12 +50,12 @@ impl Binder<'_> {
         of: SystemTrigger,
         info: &TriggerInfo,
         table: &TableInfo,
-    ) -> SqlResult<Does> {
-        if of == SystemTrigger::Redundant {
-            return Ok(Does::SkipRedundant);
+    ) -> SqlResult<TriggerAction> {
+        if of == SystemTrigger::SuppressRedundantUpdates {
+            return Ok(TriggerAction::SkipRedundant);
         }
         let refused = |code, message: String| Err(SqlError::new(code, message));
-        if !info.each_row || info.time != Firing::Before {
+        if !info.each_row || info.time != TriggerFiringTime::Before {
             let message = "tsvector_update_trigger: must be fired BEFORE event, for each row";
             return refused(sqlstate::FEATURE_NOT_SUPPORTED, message.to_owned());
         }
@@ -87,17 +87,17 @@ impl Binder<'_> {
             }
         }
         let configuration = match of {
-            SystemTrigger::WordsByColumn => quoted(configuration),
+            SystemTrigger::TsvectorUpdateColumn => quoted(configuration),
             _ => format!("'{}'::regconfig", configuration.replace('\'', "''")),
         };
         let texts: Vec<String> = texts.iter().map(|text| quoted(text)).collect();
         let made = format!("to_tsvector({configuration}, concat_ws(' ', {}))", texts.join(", "));
         let tree = stored_expr::expression(&made)?;
         let scope = Scope::of_table(table, &table.name);
-        let value = self.stored(|binder| {
+        let value = self.bind_stored(|binder| {
             let typed = binder.expr(&tree, &scope)?;
             binder.coerce(typed, SqlType::TSVECTOR, Context::Assignment)
         })?;
-        Ok(Does::Set(n, value.expr))
+        Ok(TriggerAction::Set(n, value.expr))
     }
 }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogView, ColumnInfo, Events, Firing, IndexInfo, Names, RoutineInfo, TableInfo, TriggerInfo, ViewInfo,
-    fires, stored_expr,
+    CatalogSnapshot, ColumnInfo, IndexInfo, NameResolver, RoutineInfo, TableInfo, TriggerEventSet,
+    TriggerFiringTime, TriggerInfo, ViewInfo, fires, stored_expr,
 };
 use sextant_parser::ast;
 use sextant_values::types::ROW_OF;
@@ -31,10 +31,10 @@ pub struct Triggers {
 
 /// The action that a trigger performs.
 #[derive(Debug)]
-pub enum Does {
+pub enum TriggerAction {
     Call(Arc<RoutineInfo>),
     /// Checks the exclusion constraint whose index has the trigger's OID.
-    Exclude,
+    CheckExclusion,
     /// Sets a column of the new row to an expression over that row.
     Set(usize, Expr),
     /// Skips updates that change nothing.
@@ -42,15 +42,15 @@ pub enum Does {
 }
 
 /// Builds the internal trigger that checks an exclusion constraint.
-fn asking(table: &TableInfo, index: &IndexInfo) -> BoundTrigger {
+fn exclusion_trigger(table: &TableInfo, index: &IndexInfo) -> BoundTrigger {
     let info = TriggerInfo {
         oid: index.oid,
         name: index.name.clone(),
         relation: table.oid,
         routine: 0,
-        time: Firing::After,
+        time: TriggerFiringTime::After,
         each_row: true,
-        events: Events(Events::INSERT.0 | Events::UPDATE.0),
+        events: TriggerEventSet(TriggerEventSet::INSERT.0 | TriggerEventSet::UPDATE.0),
         columns: Vec::new(),
         args: Vec::new(),
         condition: None,
@@ -59,10 +59,15 @@ fn asking(table: &TableInfo, index: &IndexInfo) -> BoundTrigger {
         constraint: Some((index.timing.is_deferrable(), index.timing.is_deferred())),
         state: "A".to_owned(),
     };
-    BoundTrigger { info: Arc::new(info), does: Does::Exclude, condition: None, columns: Vec::new() }
+    BoundTrigger {
+        info: Arc::new(info),
+        does: TriggerAction::CheckExclusion,
+        condition: None,
+        columns: Vec::new(),
+    }
 }
 
-pub(super) fn function_of(info: &TriggerInfo, view: &CatalogView) -> SqlResult<Arc<RoutineInfo>> {
+pub(super) fn function_of(info: &TriggerInfo, view: &CatalogSnapshot) -> SqlResult<Arc<RoutineInfo>> {
     let missing = || SqlError::corrupt(format!("trigger \"{}\" has no function", info.name));
     view.routine(info.routine).cloned().ok_or_else(missing)
 }
@@ -71,7 +76,7 @@ pub(super) fn function_of(info: &TriggerInfo, view: &CatalogView) -> SqlResult<A
 #[derive(Debug)]
 pub struct BoundTrigger {
     pub info: Arc<TriggerInfo>,
-    pub does: Does,
+    pub does: TriggerAction,
     /// The WHEN condition, over the old row followed by the new row.
     pub condition: Option<Expr>,
     /// The columns listed in UPDATE OF, as positions in the table.
@@ -83,36 +88,36 @@ impl Triggers {
     /// assigns.
     pub fn firing<'t>(
         &'t self,
-        time: Firing,
+        time: TriggerFiringTime,
         each_row: bool,
-        event: Events,
+        event: TriggerEventSet,
         set: Option<&'t [usize]>,
     ) -> impl Iterator<Item = &'t BoundTrigger> {
         self.all.iter().filter(move |one| {
             let is_meant = one.columns.is_empty()
-                || event != Events::UPDATE
+                || event != TriggerEventSet::UPDATE
                 || set.is_none_or(|set| one.columns.iter().any(|n| set.contains(n)));
             one.info.time == time && one.info.each_row == each_row && one.info.events.has(event) && is_meant
         })
     }
 
     /// Whether any trigger uses transition tables.
-    pub fn want_tables(&self) -> bool {
+    pub fn uses_transition_tables(&self) -> bool {
         self.all.iter().any(|one| one.info.old_table.is_some() || one.info.new_table.is_some())
     }
 
     /// Whether any trigger is a row-level trigger.
-    pub fn looks_at_rows(&self) -> bool {
+    pub fn has_row_triggers(&self) -> bool {
         self.all.iter().any(|one| one.info.each_row)
     }
 
     /// Returns a row without its dropped columns, as trigger functions see it.
-    pub fn shown(&self, row: &[Datum]) -> Vec<Datum> {
+    pub fn without_dropped_columns(&self, row: &[Datum]) -> Vec<Datum> {
         self.live.iter().map(|n| row[*n].clone()).collect()
     }
 
     /// Converts a row returned by a trigger function to the table's layout, with NULL in dropped columns.
-    pub fn whole(&self, shown: Vec<Datum>) -> Vec<Datum> {
+    pub fn with_dropped_columns(&self, shown: Vec<Datum>) -> Vec<Datum> {
         let mut row = vec![Datum::Null; self.width];
         self.live.iter().zip(shown).for_each(|(n, value)| row[*n] = value);
         row
@@ -129,7 +134,7 @@ impl Binder<'_> {
     /// Collects the enabled triggers of a table, including the row-level triggers of its partitioned ancestors.
     pub fn triggers(&mut self, table: &Arc<TableInfo>) -> SqlResult<Option<Arc<Triggers>>> {
         let exclusions = table.indexes.iter().filter(|index| index.exclusion.is_some());
-        let mut asking: Vec<BoundTrigger> = exclusions.map(|index| asking(table, index)).collect();
+        let mut asking: Vec<BoundTrigger> = exclusions.map(|index| exclusion_trigger(table, index)).collect();
         if !self.view.has_triggers() && asking.is_empty() {
             return Ok(None);
         }
@@ -145,13 +150,13 @@ impl Binder<'_> {
                 }
                 let does = match SystemTrigger::of_oid(info.routine) {
                     Some(of) => self.system_trigger(of, info, table)?,
-                    None => Does::Call(function_of(info, &view)?),
+                    None => TriggerAction::Call(function_of(info, &view)?),
                 };
                 let named = |n: &usize| table.column(&from.columns.get(*n)?.name);
                 let condition = match &info.condition {
                     Some(text) => {
                         let tree = stored_expr::expression(text)?;
-                        Some(self.stored(|binder| binder.trigger_condition(&table.columns, &tree))?)
+                        Some(self.bind_stored(|binder| binder.trigger_condition(&table.columns, &tree))?)
                     }
                     None => None,
                 };
@@ -182,7 +187,7 @@ impl Binder<'_> {
         let view = self.view.clone();
         let mut all = Vec::new();
         for info in view.triggers_on(of.oid).iter().filter(|info| self.fires(&info.state)) {
-            let does = Does::Call(function_of(info, &view)?);
+            let does = TriggerAction::Call(function_of(info, &view)?);
             all.push(BoundTrigger { info: info.clone(), does, condition: None, columns: Vec::new() });
         }
         if all.is_empty() {
@@ -215,8 +220,8 @@ impl Binder<'_> {
 
     /// Resolves the function of a new trigger, and checks that it returns `trigger`.
     pub fn trigger_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
-        let found = self.routines_called(name).into_iter().find(|routine| routine.inputs().count() == 0);
-        let shown = sextant_catalog::identifiers::shown(name);
+        let found = self.routines_by_name(name).into_iter().find(|routine| routine.inputs().count() == 0);
+        let shown = sextant_catalog::identifiers::display_name(name);
         let routine = found.ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_FUNCTION, format!("function {shown}() does not exist"))
         })?;
@@ -229,8 +234,8 @@ impl Binder<'_> {
 
     /// Resolves the function of a new event trigger, and checks that it returns `event_trigger`.
     pub fn event_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
-        let found = self.routines_called(name).into_iter().find(|routine| routine.inputs().count() == 0);
-        let shown = sextant_catalog::identifiers::shown(name);
+        let found = self.routines_by_name(name).into_iter().find(|routine| routine.inputs().count() == 0);
+        let shown = sextant_catalog::identifiers::display_name(name);
         let routine = found.ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_FUNCTION, format!("function {shown}() does not exist"))
         })?;
@@ -242,7 +247,7 @@ impl Binder<'_> {
     }
 
     /// Returns a resolver for catalog object names that uses the session's search path.
-    pub fn names(&self) -> Names<'_> {
-        Names::new(Some(&self.view), &self.ctx.session().search_path)
+    pub fn names(&self) -> NameResolver<'_> {
+        NameResolver::new(Some(&self.view), &self.ctx.session().search_path)
     }
 }

@@ -2,22 +2,22 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::stored_expr::{Meanings, type_of_name};
+use sextant_catalog::stored_expr::{OidResolvers, type_oid_in_name};
 use sextant_catalog::{
-    CatalogView, ColumnInfo, FIRST_USER_OID, Names, PG_CATALOG, TypeInfo, identifiers, stored_expr,
+    CatalogSnapshot, ColumnInfo, FIRST_USER_OID, NameResolver, PG_CATALOG, TypeInfo, identifiers, stored_expr,
 };
 use sextant_parser::ast::{Expr as Tree, ObjectName, Query, Statement, TypeName, With};
 use sextant_values::types::ROW_OF;
 use sextant_values::{Array, Datum, EnumType, TypeCatalog, sqlstate};
 
 use super::collation::find_collation;
-use super::{Binder, SqlError, SqlResult, SqlType, Typed};
+use super::{Binder, SqlError, SqlResult, SqlType, TypedExpr};
 use crate::SessionContext;
 use crate::expr::Expr;
 
 /// A resolved type name.
 #[derive(Debug, Clone)]
-pub struct Declared {
+pub struct ResolvedType {
     /// The type of the values. For a domain, this is the base type.
     pub ty: SqlType,
     /// The type's definition, if it is user-defined.
@@ -26,7 +26,7 @@ pub struct Declared {
 
 /// Looks up a user-defined type in the named schema, or else along the search path.
 pub fn find_type(
-    view: &CatalogView,
+    view: &CatalogSnapshot,
     ctx: &SessionContext,
     schema: Option<&str>,
     name: &str,
@@ -48,15 +48,15 @@ pub fn undefined_type(schema: Option<&str>, name: &str) -> SqlError {
 
 impl Binder<'_> {
     /// Resolves a type name in the statement. Errors carry the name's position.
-    pub fn type_named(&self, name: &TypeName) -> SqlResult<Declared> {
-        self.declared_type(name).map_err(|error| self.placed(error, name.name.at))
+    pub fn type_named(&self, name: &TypeName) -> SqlResult<ResolvedType> {
+        self.declared_type(name).map_err(|error| self.with_position(error, name.name.at))
     }
 
     /// Resolves a type name without adding a position to errors.
-    pub(super) fn declared_type(&self, name: &TypeName) -> SqlResult<Declared> {
-        if let Some(oid) = type_of_name(&name.name) {
+    pub(super) fn declared_type(&self, name: &TypeName) -> SqlResult<ResolvedType> {
+        if let Some(oid) = type_oid_in_name(&name.name) {
             if let Some(info) = self.row_type(oid) {
-                return Ok(Declared {
+                return Ok(ResolvedType {
                     ty: identifiers::array_of(info.value_type(), name)?,
                     user: Some(info),
                 });
@@ -65,10 +65,13 @@ impl Binder<'_> {
             let user = user.ok_or_else(|| {
                 SqlError::corrupt("a stored definition references a type that no longer exists")
             })?;
-            return Ok(Declared { ty: identifiers::array_of(user.value_type(), name)?, user: Some(user) });
+            return Ok(ResolvedType {
+                ty: identifiers::array_of(user.value_type(), name)?,
+                user: Some(user),
+            });
         }
         if let Some(ty) = identifiers::system_type(name)? {
-            return Ok(Declared { ty, user: None });
+            return Ok(ResolvedType { ty, user: None });
         }
         let (schema, bare) = (name.name.schema(), name.name.name());
         if let Some(schema) = schema
@@ -78,7 +81,7 @@ impl Binder<'_> {
             // These types belong to extensions, which may have been created in any schema.
             let mut own = name.clone();
             own.name.parts.drain(..own.name.parts.len() - 1);
-            return Ok(Declared {
+            return Ok(ResolvedType {
                 ty: identifiers::system_type(&own)?.unwrap_or(SqlType::CITEXT),
                 user: None,
             });
@@ -86,9 +89,12 @@ impl Binder<'_> {
         let find = |name: &str| find_type(&self.view, self.ctx, schema, name);
         if let Some(info) = self.row_type_named(schema, bare)? {
             self.note_type(schema, bare, info.oid);
-            return Ok(Declared { ty: identifiers::array_of(info.value_type(), name)?, user: Some(info) });
+            return Ok(ResolvedType {
+                ty: identifiers::array_of(info.value_type(), name)?,
+                user: Some(info),
+            });
         }
-        let user = match self.meant_type(schema, bare) {
+        let user = match self.recorded_type(schema, bare) {
             Some(meant) => meant,
             None => match find(bare)? {
                 Some(found) => found,
@@ -104,15 +110,15 @@ impl Binder<'_> {
                     let user = element.ok_or_else(|| undefined_type(schema, bare))?;
                     self.note_type(schema, &user.name, user.oid);
                     let ty = user.value_type().array().ok_or_else(|| undefined_type(schema, bare))?;
-                    return Ok(Declared { ty, user: Some(user) });
+                    return Ok(ResolvedType { ty, user: Some(user) });
                 }
             },
         };
         if !name.modifiers.is_empty() {
-            return Err(identifiers::no_modifiers(bare));
+            return Err(identifiers::modifier_not_allowed_error(bare));
         }
         self.note_type(schema, bare, user.oid);
-        Ok(Declared { ty: identifiers::array_of(user.value_type(), name)?, user: Some(user) })
+        Ok(ResolvedType { ty: identifiers::array_of(user.value_type(), name)?, user: Some(user) })
     }
 
     /// Returns a relation's row type, given the OID of that type.
@@ -122,10 +128,11 @@ impl Binder<'_> {
 
     /// Looks up a relation's row type by name, unless another type has that name.
     fn row_type_named(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<Arc<TypeInfo>>> {
-        if let Some(info) = self.meant_rows(schema, name).and_then(|oid| self.row_type(oid)) {
+        if let Some(info) = self.recorded_row_type(schema, name).and_then(|oid| self.row_type(oid)) {
             return Ok(Some(info));
         }
-        if self.meant_type(schema, name).is_some() || find_type(&self.view, self.ctx, schema, name)?.is_some()
+        if self.recorded_type(schema, name).is_some()
+            || find_type(&self.view, self.ctx, schema, name)?.is_some()
         {
             return Ok(None);
         }
@@ -134,31 +141,31 @@ impl Binder<'_> {
     }
 
     /// Returns a type's name as error messages spell it.
-    pub fn shown(&self, ty: SqlType) -> String {
+    pub fn type_display_name(&self, ty: SqlType) -> String {
         let of_user = |ty: &SqlType| ty.is_enum() || ty.is_composite();
         let of = ty.element().filter(of_user).unwrap_or(ty);
         let brackets = if of == ty { "" } else { "[]" };
         match self.view.type_of_values(of) {
-            Some(info) => self.type_shown(info) + brackets,
+            Some(info) => self.user_type_display_name(info) + brackets,
             None => match of.oid.checked_sub(ROW_OF).and_then(|relation| self.view.row_type(relation)) {
-                Some(info) => self.type_shown(&info) + brackets,
+                Some(info) => self.user_type_display_name(&info) + brackets,
                 None => ty.name().to_owned(),
             },
         }
     }
 
     /// Returns a user-defined type's name as error messages spell it.
-    pub(super) fn type_shown(&self, info: &TypeInfo) -> String {
-        let names = Names::new(Some(&self.view), &self.ctx.session().search_path);
+    pub(super) fn user_type_display_name(&self, info: &TypeInfo) -> String {
+        let names = NameResolver::new(Some(&self.view), &self.ctx.session().search_path);
         let name = names.object_name(SqlType::REGTYPE, info.oid);
         name.unwrap_or_else(|| TypeInfo::spelled(&info.schema, &info.name))
     }
 
     /// Returns the name of a column's declared type as error messages spell it.
-    pub(super) fn column_shown(&self, column: &ColumnInfo) -> String {
+    pub(super) fn column_type_display_name(&self, column: &ColumnInfo) -> String {
         match &column.declared {
-            Some(info) if info.is_element_of(column.ty) => self.type_shown(info) + "[]",
-            Some(info) => self.type_shown(info),
+            Some(info) if info.is_element_of(column.ty) => self.user_type_display_name(info) + "[]",
+            Some(info) => self.user_type_display_name(info),
             None => column.ty.name().to_owned(),
         }
     }
@@ -172,18 +179,18 @@ impl Binder<'_> {
     }
 
     /// Returns an expression as the SQL text that the catalog stores, in which user-defined objects are named by OID.
-    pub fn kept_text(&self, expr: &Tree) -> SqlResult<String> {
+    pub fn stored_expr_text(&self, expr: &Tree) -> SqlResult<String> {
         self.with_meanings(&|_| None, |meanings| stored_expr::text_of(expr, meanings))
     }
 
     /// Returns a query as the SQL text that the catalog stores, in which relations are also named by OID.
-    pub fn kept_query(&self, query: &Query) -> SqlResult<String> {
-        let relation = |name: &ObjectName| self.relation_kept(name, query.with.as_ref());
+    pub fn stored_query_text(&self, query: &Query) -> SqlResult<String> {
+        let relation = |name: &ObjectName| self.stored_relation_oid(name, query.with.as_ref());
         self.with_meanings(&relation, |meanings| stored_expr::query_text_of(query, meanings))
     }
 
     /// Returns a data-modifying statement as the SQL text that the catalog stores.
-    pub fn kept_statement(&self, statement: &Statement) -> SqlResult<String> {
+    pub fn stored_statement_text(&self, statement: &Statement) -> SqlResult<String> {
         let with = match statement {
             Statement::Query(query) => query.with.as_ref(),
             Statement::Insert(insert) => insert.with.as_ref(),
@@ -191,12 +198,12 @@ impl Binder<'_> {
             Statement::Delete(delete) => delete.with.as_ref(),
             _ => None,
         };
-        let relation = |name: &ObjectName| self.relation_kept(name, with);
+        let relation = |name: &ObjectName| self.stored_relation_oid(name, with);
         self.with_meanings(&relation, |meanings| stored_expr::statement_text_of(statement, meanings))
     }
 
     /// Returns the OID of the user-defined relation that a name refers to, unless a CTE shadows it.
-    fn relation_kept(&self, name: &ObjectName, with: Option<&With>) -> Option<u32> {
+    fn stored_relation_oid(&self, name: &ObjectName, with: Option<&With>) -> Option<u32> {
         let mut common = with.into_iter().flat_map(|with| &with.queries);
         let is_common = name.schema().is_none() && common.any(|one| one.name == name.name());
         let found = self.find(name).ok().flatten().filter(|found| found.oid() >= FIRST_USER_OID)?;
@@ -206,17 +213,17 @@ impl Binder<'_> {
     fn with_meanings<T>(
         &self,
         relation: &dyn Fn(&ObjectName) -> Option<u32>,
-        f: impl FnOnce(&Meanings<'_>) -> T,
+        f: impl FnOnce(&OidResolvers<'_>) -> T,
     ) -> T {
         let literal = |name: &str| match &identifiers::split(name)?[..] {
             [name] => self.find_parts(None, name).ok()?.map(|found| found.oid()),
             [schema, name] => self.find_parts(Some(schema), name).ok()?.map(|found| found.oid()),
             _ => None,
         };
-        f(&Meanings {
+        f(&OidResolvers {
             ty: &|name| Ok(self.type_or_row(name)?.user.map(|user| user.oid)),
             literal: &literal,
-            routine: &|call| self.routine_kept(call),
+            routine: &|call| self.stored_routine_oid(call),
             relation,
             spellings: self.spellings.as_ref(),
             collation: &|name| {
@@ -227,7 +234,7 @@ impl Binder<'_> {
     }
 
     /// Binds `enum_first(e)` or `enum_last(e)` to a constant of the type of `e`.
-    pub(super) fn enum_end(&mut self, name: &str, args: Vec<Typed>) -> SqlResult<Typed> {
+    pub(super) fn enum_first_or_last(&mut self, name: &str, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let [ty] = types[..] else { return Err(self.undefined_function(name, &types)) };
         if !ty.is_enum() {
@@ -239,11 +246,11 @@ impl Binder<'_> {
             let message = format!("enum {} contains no values", of.name());
             SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
         })?;
-        Ok(Typed::new(Expr::Const(of.usable(label)?), ty))
+        Ok(TypedExpr::new(Expr::Const(of.usable(label)?), ty))
     }
 
     /// Binds `enum_range(e)` or `enum_range(from, to)` to a constant array of labels. The bounds must be literals.
-    pub(super) fn enum_range(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
+    pub(super) fn enum_range(&mut self, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let ty = types.iter().copied().find(|ty| ty.is_enum());
         let ty = ty.filter(|ty| {
@@ -269,6 +276,6 @@ impl Binder<'_> {
         let labels = of.labels().get(first..last).unwrap_or_default();
         let labels = labels.iter().map(|label| of.usable(label)).collect::<SqlResult<Vec<Datum>>>()?;
         let array = ty.array().ok_or_else(|| self.undefined_function("enum_range", &types))?;
-        Ok(Typed::new(Expr::Const(Datum::array(Array::of(ty, labels))), array))
+        Ok(TypedExpr::new(Expr::Const(Datum::array(Array::of(ty, labels))), array))
     }
 }

@@ -7,18 +7,18 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogView, Commented, Rights, RoutineInfo, ViewInfo};
+use sextant_catalog::{CatalogSnapshot, ObjectAddress, PrivilegeSet, RoutineInfo, ViewInfo};
 use sextant_values::SqlResult;
 
 use super::{Binder, ScopeColumn};
 use crate::expr::Expr;
 
 /// The role whose privileges are checked. `None` skips the checks, for superusers and for internal definitions.
-pub(super) type Whose = Option<u32>;
+pub(super) type PrivilegeRole = Option<u32>;
 
 /// The privileges that a statement requires.
 #[derive(Debug, Default)]
-pub(crate) struct Uses {
+pub(crate) struct RequiredPrivileges {
     relations: Vec<RelationUse>,
     called: Vec<Called>,
 }
@@ -28,7 +28,7 @@ pub(crate) struct Uses {
 struct RelationUse {
     oid: u32,
     role: u32,
-    needs: Rights,
+    needs: PrivilegeSet,
     /// The 1-based numbers of the columns used, each with the kind of access.
     columns: BTreeSet<(i16, ColumnUse)>,
     /// The index of the use of the view through which this relation is written. If that use needs SELECT, so does this one.
@@ -53,25 +53,25 @@ enum Called {
 }
 
 /// For each column of a view, the underlying column that it maps to, or `None` if it is computed.
-type Behind = Vec<Option<usize>>;
+type BaseColumnMap = Vec<Option<usize>>;
 
 /// The chain of relations that a write passes through, from the named target down to the base table. Each entry holds the index of
 /// the relation's use, and a map from the previous relation's columns to its own (`None` for the identity).
 #[derive(Debug, Clone, Default)]
-pub(super) struct WayThrough(pub(super) Vec<(Option<usize>, Option<Behind>)>);
+pub(super) struct WritePath(pub(super) Vec<(Option<usize>, Option<BaseColumnMap>)>);
 
 /// Returns the role to check privileges for, or `None` if it is a superuser.
-pub(super) fn counting(view: &CatalogView, role: u32) -> Whose {
+pub(super) fn privilege_role(view: &CatalogSnapshot, role: u32) -> PrivilegeRole {
     (!view.is_superuser(role)).then_some(role)
 }
 
 /// Returns the privileges needed to read a relation and, if `is_locked`, to lock its rows.
-pub(super) fn to_read(is_locked: bool) -> Rights {
-    if is_locked { Rights::SELECT | Rights::UPDATE } else { Rights::SELECT }
+pub(super) fn read_privileges(is_locked: bool) -> PrivilegeSet {
+    if is_locked { PrivilegeSet::SELECT | PrivilegeSet::UPDATE } else { PrivilegeSet::SELECT }
 }
 
-impl Uses {
-    fn relation(&mut self, oid: u32, role: u32, needs: Rights) -> usize {
+impl RequiredPrivileges {
+    fn relation(&mut self, oid: u32, role: u32, needs: PrivilegeSet) -> usize {
         let is_it = |one: &RelationUse| (one.oid, one.role, one.is_behind) == (oid, role, false);
         if let Some(n) = self.relations.iter().position(is_it) {
             self.relations[n].needs = self.relations[n].needs | needs;
@@ -89,24 +89,26 @@ impl Uses {
     }
 
     /// Fails with 42501 for the first use that is not permitted.
-    fn check(&self, view: &CatalogView, session: Whose) -> SqlResult<()> {
+    fn check(&self, view: &CatalogSnapshot, session: PrivilegeRole) -> SqlResult<()> {
         let mut needed = Vec::with_capacity(self.relations.len());
         for one in &self.relations {
-            let above: Option<&Rights> = one.behind.and_then(|above| needed.get(above));
-            let needs = one.needs | above.map_or(Rights::NONE, |above| *above & Rights::SELECT);
+            let above: Option<&PrivilegeSet> = one.behind.and_then(|above| needed.get(above));
+            let needs = one.needs | above.map_or(PrivilegeSet::NONE, |above| *above & PrivilegeSet::SELECT);
             needed.push(needs);
             if !one.is_allowed(needs, view) {
-                return Err(view.denied(Commented::Relation(one.oid, 0)));
+                return Err(view.permission_denied(ObjectAddress::Relation(one.oid, 0)));
             }
         }
         let Some(role) = session else { return Ok(()) };
         for called in &self.called {
             let (on, any_of) = match called {
-                Called::Routine(oid) => (Commented::Routine(*oid), Rights::EXECUTE),
-                Called::Sequence(oid) => (Commented::Relation(*oid, 0), Rights::USAGE | Rights::UPDATE),
+                Called::Routine(oid) => (ObjectAddress::Routine(*oid), PrivilegeSet::EXECUTE),
+                Called::Sequence(oid) => {
+                    (ObjectAddress::Relation(*oid, 0), PrivilegeSet::USAGE | PrivilegeSet::UPDATE)
+                }
             };
-            if (view.rights(role, on) & any_of).is_empty() {
-                return Err(view.denied(on));
+            if (view.privileges_on(role, on) & any_of).is_empty() {
+                return Err(view.permission_denied(on));
             }
         }
         Ok(())
@@ -114,16 +116,16 @@ impl Uses {
 }
 
 impl RelationUse {
-    fn is_allowed(&self, needs: Rights, view: &CatalogView) -> bool {
-        let lacking = needs.without(view.rights(self.role, Commented::Relation(self.oid, 0)));
+    fn is_allowed(&self, needs: PrivilegeSet, view: &CatalogSnapshot) -> bool {
+        let lacking = needs.without(view.privileges_on(self.role, ObjectAddress::Relation(self.oid, 0)));
         // A privilege that is missing on the relation may instead be granted on every column that needs it.
         let of_columns = [
-            (Rights::SELECT, ColumnUse::Read),
-            (Rights::INSERT, ColumnUse::Insert),
-            (Rights::UPDATE, ColumnUse::Update),
+            (PrivilegeSet::SELECT, ColumnUse::Read),
+            (PrivilegeSet::INSERT, ColumnUse::Insert),
+            (PrivilegeSet::UPDATE, ColumnUse::Update),
         ];
-        let is_given = |right: Rights, column: i16| {
-            view.rights(self.role, Commented::Relation(self.oid, i32::from(column))).has(right)
+        let is_given = |right: PrivilegeSet, column: i16| {
+            view.privileges_on(self.role, ObjectAddress::Relation(self.oid, i32::from(column))).has(right)
         };
         lacking.each().all(|right| {
             let Some((_, how)) = of_columns.iter().find(|(of, _)| *of == right) else { return false };
@@ -131,7 +133,7 @@ impl RelationUse {
             match wanted.peek() {
                 Some(_) => wanted.all(|(column, _)| is_given(right, *column)),
                 // No specific column is used, as with `count(*)` or FOR UPDATE, so a privilege on any column is enough.
-                None => view.columns_given(self.oid).any(|column| is_given(right, column as i16)),
+                None => view.columns_with_acl(self.oid).any(|column| is_given(right, column as i16)),
             }
         })
     }
@@ -139,22 +141,27 @@ impl RelationUse {
 
 impl Binder<'_> {
     /// Checks all privileges that the statement requires. Fails with 42501 if one is missing.
-    pub fn check_rights(&self) -> SqlResult<()> {
+    pub fn check_privileges(&self) -> SqlResult<()> {
         self.uses.borrow().check(&self.view, self.session)
     }
 
     /// Records that the effective role needs `needs` on a relation. Returns the index of the use, or `None` if checks are skipped.
-    pub(super) fn use_relation(&self, oid: u32, needs: Rights) -> Option<usize> {
+    pub(super) fn use_relation(&self, oid: u32, needs: PrivilegeSet) -> Option<usize> {
         self.whose.map(|role| self.uses.borrow_mut().relation(oid, role, needs))
     }
 
     /// Records the privileges needed to modify a relation, even if its rules rewrite the statement.
-    pub(crate) fn use_changed(&self, oid: u32, needs: Rights) {
+    pub(crate) fn require_modify_privileges(&self, oid: u32, needs: PrivilegeSet) {
         self.use_relation(oid, needs);
     }
 
     /// Records the privileges needed on a relation that is written through a view.
-    pub(super) fn use_behind(&self, oid: u32, needs: Rights, view: Option<usize>) -> Option<usize> {
+    pub(super) fn use_base_relation(
+        &self,
+        oid: u32,
+        needs: PrivilegeSet,
+        view: Option<usize>,
+    ) -> Option<usize> {
         let role = self.whose?;
         let relations = &mut self.uses.borrow_mut().relations;
         let columns = BTreeSet::new();
@@ -163,9 +170,9 @@ impl Binder<'_> {
     }
 
     /// Whether a statement reads the relation that it modifies. Assumed true if privileges are not checked.
-    pub(super) fn is_read(&self, way: &WayThrough) -> bool {
+    pub(super) fn reads_target(&self, way: &WritePath) -> bool {
         let relations = &self.uses.borrow().relations;
-        let is_read = |used: Option<usize>| used.is_none_or(|n| relations[n].needs.has(Rights::SELECT));
+        let is_read = |used: Option<usize>| used.is_none_or(|n| relations[n].needs.has(PrivilegeSet::SELECT));
         way.0.iter().any(|(used, _)| is_read(*used))
     }
 
@@ -176,14 +183,14 @@ impl Binder<'_> {
         for one in uses.relations.iter_mut().filter(|one| (one.oid, one.role) == (column.table_oid, role)) {
             one.columns.insert((column.attnum, ColumnUse::Read));
             if !one.is_behind {
-                one.needs = one.needs | Rights::SELECT;
+                one.needs = one.needs | PrivilegeSet::SELECT;
             }
         }
     }
 
     /// Records that a column (0-based) of the statement's target is assigned.
-    pub(super) fn use_written(&self, way: &WayThrough, column: usize, right: Rights) {
-        let how = if right == Rights::INSERT { ColumnUse::Insert } else { ColumnUse::Update };
+    pub(super) fn use_written(&self, way: &WritePath, column: usize, right: PrivilegeSet) {
+        let how = if right == PrivilegeSet::INSERT { ColumnUse::Insert } else { ColumnUse::Update };
         let mut column = Some(column);
         for (used, behind) in &way.0 {
             column = match behind {
@@ -197,7 +204,7 @@ impl Binder<'_> {
     }
 
     /// Records that the statement needs an additional privilege on its target.
-    pub(super) fn use_more(&self, way: &WayThrough, right: Rights) {
+    pub(super) fn require_on_target(&self, way: &WritePath, right: PrivilegeSet) {
         for used in way.0.iter().filter_map(|(used, _)| *used) {
             let one = &mut self.uses.borrow_mut().relations[used];
             one.needs = one.needs | right;
@@ -219,7 +226,7 @@ impl Binder<'_> {
     }
 
     /// Runs `f` without recording routine and sequence calls, for an expression that may not be used.
-    pub(super) fn unused<T>(&mut self, f: impl FnOnce(&mut Self) -> T) -> T {
+    pub(super) fn without_recording_calls<T>(&mut self, f: impl FnOnce(&mut Self) -> T) -> T {
         let before = self.uses.borrow().called.len();
         let result = f(self);
         self.uses.borrow_mut().called.truncate(before);
@@ -234,7 +241,7 @@ impl Binder<'_> {
         expr.any(&mut |part| {
             match part {
                 Expr::Routine(call) => self.use_routine(&call.callee.routine),
-                Expr::NextVal(sequence) if !self.view.is_of_identity(sequence) => {
+                Expr::NextVal(sequence) if !self.view.is_identity_sequence(sequence) => {
                     self.use_sequence(sequence.oid);
                 }
                 _ => {}
@@ -251,15 +258,15 @@ impl Binder<'_> {
     ) -> SqlResult<T> {
         let whose = match view.is_invoker() {
             true => self.session,
-            false => counting(&self.view, self.view.owner_of(Commented::Relation(view.oid, 0))),
+            false => privilege_role(&self.view, self.view.owner_of(ObjectAddress::Relation(view.oid, 0))),
         };
-        self.with_rights_of(whose, f)
+        self.with_privileges_of(whose, f)
     }
 
     /// Runs `f` with `whose` as the effective role for privilege checks.
-    pub(super) fn with_rights_of<T>(
+    pub(super) fn with_privileges_of<T>(
         &mut self,
-        whose: Whose,
+        whose: PrivilegeRole,
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
     ) -> SqlResult<T> {
         let before = std::mem::replace(&mut self.whose, whose);

@@ -9,7 +9,7 @@ use sextant_parser::plpgsql::Conflict;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::rel::Rel;
-use super::{Binder, Scope, ScopeColumn, Typed};
+use super::{Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::Expr;
 
 /// The variables that are visible at one point in a routine.
@@ -24,12 +24,12 @@ pub struct Variables {
     /// How to resolve a name that is both a variable and a column.
     pub conflict: Conflict,
     /// The transition tables that are visible.
-    pub tables: Vec<GivenTable>,
+    pub tables: Vec<TransitionTable>,
 }
 
 /// A transition table: a named set of rows that a trigger function can query.
 #[derive(Debug, Clone)]
-pub struct GivenTable {
+pub struct TransitionTable {
     pub name: String,
     pub shape: Arc<RowShape>,
     pub rows: Arc<Vec<Vec<Datum>>>,
@@ -54,7 +54,7 @@ pub enum VariableType {
 
 /// A variable, or a field of it, that a statement uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Use {
+pub struct VariableUse {
     pub variable: usize,
     pub field: Option<usize>,
 }
@@ -104,17 +104,17 @@ impl Binder<'_> {
     }
 
     /// Resolves a name as a variable if variables take precedence over columns.
-    pub(super) fn variable_first(&mut self, names: &[String]) -> Option<SqlResult<Typed>> {
+    pub(super) fn variable_first(&mut self, names: &[String]) -> Option<SqlResult<TypedExpr>> {
         self.variables_here().filter(|variables| variables.conflict == Conflict::Variable)?;
         self.variable(names)
     }
 
     /// Binds a reference to a variable or one of its fields. Returns `None` if no variable has that name.
-    pub(super) fn variable(&mut self, names: &[String]) -> Option<SqlResult<Typed>> {
+    pub(super) fn variable(&mut self, names: &[String]) -> Option<SqlResult<TypedExpr>> {
         let variables = self.variables_here()?;
         let (place, rest) = variables.find(names)?;
         let name = || names[names.len() - rest.len() - 1].clone();
-        let of = |variable, field, ty| (Use { variable, field }, ty);
+        let of = |variable, field, ty| (VariableUse { variable, field }, ty);
         let (used, ty) = match (&variables.types[place], rest) {
             (VariableType::Value(ty), []) => of(place, None, *ty),
             (VariableType::Row(shape), []) => of(place, None, shape.ty),
@@ -125,14 +125,14 @@ impl Binder<'_> {
                 };
                 of(place, Some(n), shape.fields[n].ty)
             }
-            (VariableType::Unassigned, _) => return Some(Err(unassigned(&name()))),
+            (VariableType::Unassigned, _) => return Some(Err(unassigned_record_error(&name()))),
             _ => return None,
         };
         Some(Ok(self.used(used, ty)))
     }
 
     /// Binds a positional reference to a routine argument, such as `$1`.
-    pub(super) fn argument(&mut self, number: u32) -> Option<Typed> {
+    pub(super) fn argument(&mut self, number: u32) -> Option<TypedExpr> {
         let variables = self.variables_here()?;
         let place = usize::try_from(number).ok()?.checked_sub(1)?;
         let variable = *variables.arguments.get(place)?;
@@ -141,11 +141,11 @@ impl Binder<'_> {
             VariableType::Row(shape) => shape.ty,
             VariableType::Unassigned => return None,
         };
-        Some(self.used(Use { variable, field: None }, ty))
+        Some(self.used(VariableUse { variable, field: None }, ty))
     }
 
     /// Binds a reference to a transition table.
-    pub(super) fn given_table(&self, name: &str, shown: &str) -> Option<(Rel, Scope)> {
+    pub(super) fn transition_table(&self, name: &str, shown: &str) -> Option<(Rel, Scope)> {
         let variables = self.variables_here()?;
         let table = variables.tables.iter().find(|table| table.name == name)?;
         let row = |row: &Vec<Datum>| row.iter().cloned().map(Expr::Const).collect();
@@ -163,19 +163,19 @@ impl Binder<'_> {
     }
 
     /// Returns the parameter that passes a variable's value, adding it if necessary.
-    fn used(&mut self, one: Use, ty: SqlType) -> Typed {
-        let known = self.used.iter().position(|other| *other == one);
+    fn used(&mut self, one: VariableUse, ty: SqlType) -> TypedExpr {
+        let known = self.used_variables.iter().position(|other| *other == one);
         let n = known.unwrap_or_else(|| {
-            self.used.push(one);
+            self.used_variables.push(one);
             self.params.push(Some(ty));
-            self.used.len() - 1
+            self.used_variables.len() - 1
         });
-        Typed::new(Expr::Param(n), ty)
+        TypedExpr::new(Expr::Param(n), ty)
     }
 
     /// Returns the fields of the row variable that parameter `n` passes.
     pub(super) fn shape_of_parameter(&self, n: usize) -> Option<Arc<RowShape>> {
-        let of = self.used.get(n).filter(|used| used.field.is_none())?;
+        let of = self.used_variables.get(n).filter(|used| used.field.is_none())?;
         match self.variables.as_ref()?.types.get(of.variable)? {
             VariableType::Row(shape) => Some(shape.clone()),
             _ => None,
@@ -183,7 +183,7 @@ impl Binder<'_> {
     }
 }
 
-pub fn unassigned(name: &str) -> SqlError {
+pub fn unassigned_record_error(name: &str) -> SqlError {
     SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, format!("record \"{name}\" is not assigned yet"))
         .detail("The tuple structure of a not-yet-assigned record is indeterminate.")
 }

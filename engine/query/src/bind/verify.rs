@@ -3,18 +3,19 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    Body, ColumnInfo, DomainInfo, FIRST_USER_OID, RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind,
-    stored_expr,
+    ColumnInfo, DomainInfo, FIRST_USER_OID, RoutineBody, RoutineInfo, TableInfo, TriggerInfo, TypeInfo,
+    TypeKind, stored_expr,
 };
 use sextant_values::{SqlResult, SqlType};
 
-use super::{Binder, Check, Rules, Scope, is_polymorphic};
+use super::{Binder, BoundCheck, RowConstraints, Scope, is_polymorphic};
 
 impl Binder<'_> {
     /// Returns the constraints that every stored row of a table must satisfy. Skips NOT VALID constraints, and those that cannot
     /// be bound, which the definition check reports.
-    pub fn rules_to_verify(&mut self, table: &TableInfo) -> Rules {
-        let mut rules = Rules { partition: self.membership(table), ..Rules::default() };
+    pub fn rules_to_verify(&mut self, table: &TableInfo) -> RowConstraints {
+        let mut rules =
+            RowConstraints { partition: self.partition_constraint(table), ..RowConstraints::default() };
         for (n, column) in table.live_columns() {
             if column.generated {
                 rules.generated.extend(self.stored_generation(table, column).ok().map(|value| (n, value)));
@@ -25,7 +26,9 @@ impl Binder<'_> {
         }
         for check in table.checks.iter().filter(|check| check.valid) {
             let condition = self.stored_check(table, check).ok();
-            rules.checks.extend(condition.map(|condition| Check { name: check.name.clone(), condition }));
+            rules
+                .checks
+                .extend(condition.map(|condition| BoundCheck { name: check.name.clone(), condition }));
         }
         rules
     }
@@ -52,12 +55,14 @@ impl Binder<'_> {
         let call = match &routine.body {
             // Polymorphic types can be resolved only for an actual call.
             _ if types.iter().any(|ty| is_polymorphic(*ty) || *ty == SqlType::ANY) => None,
-            Body::Aggregate(_) => return self.made(routine, &types).map(drop),
-            Body::Operator(operator) => Some(&operator.call),
-            Body::Cast(cast) => cast.call.as_ref(),
+            RoutineBody::Aggregate(_) => return self.user_aggregate(routine, &types).map(drop),
+            RoutineBody::Operator(operator) => Some(&operator.call),
+            RoutineBody::Cast(cast) => cast.call.as_ref(),
             _ => None,
         };
-        call.map_or(Ok(()), |call| self.step(&stored_expr::expression(call)?, &types).map(drop))
+        call.map_or(Ok(()), |call| {
+            self.aggregate_support_call(&stored_expr::expression(call)?, &types).map(drop)
+        })
     }
 }
 

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    FIRST_USER_OID, Meant, Partitions, Relation, Rights, RoutineInfo, TableInfo, TypeInfo, ViewInfo, quoted,
+    FIRST_USER_OID, Partitions, PrivilegeSet, Relation, RoutineInfo, TableInfo, TypeInfo, ViewInfo,
+    ViewReference, quoted,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, FromItem, QueryBody};
@@ -15,22 +16,22 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::locking::{id_column, table_column};
 use super::rel::Rel;
-use super::system_columns::are_named;
-use super::uses::{WayThrough, Whose};
-use super::{Binder, BoundQuery, Check, Scope, ScopeColumn, undefined_table};
+use super::system_columns::may_mention_system_columns;
+use super::uses::{PrivilegeRole, WritePath};
+use super::{Binder, BoundCheck, BoundQuery, Scope, ScopeColumn, undefined_table};
 use crate::expr::Expr;
 
 /// The objects and columns that a query references, recorded while a view is created from it.
 #[derive(Debug, Default)]
-pub(super) struct Recorder {
+pub(super) struct DependencyRecorder {
     relations: RefCell<Vec<(String, u32)>>,
     columns: RefCell<BTreeSet<(u32, usize)>>,
-    functions: RefCell<Vec<GivenField>>,
+    functions: RefCell<Vec<FunctionColumnOrigin>>,
 }
 
 /// An output column of a function in FROM that comes from a field of a relation's row type.
 #[derive(Debug)]
-pub(super) struct GivenField {
+pub(super) struct FunctionColumnOrigin {
     /// The function's alias in FROM.
     pub(super) table: String,
     /// The column's name.
@@ -41,25 +42,25 @@ pub(super) struct GivenField {
 
 /// The kind of a data-modifying statement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Verb {
+pub(super) enum DmlKind {
     Insert,
     Update,
     Delete,
 }
 
-impl Verb {
+impl DmlKind {
     /// Returns the privilege that the statement requires.
-    fn needs(self) -> Rights {
+    fn needs(self) -> PrivilegeSet {
         match self {
-            Verb::Insert => Rights::INSERT,
-            Verb::Update => Rights::UPDATE,
-            Verb::Delete => Rights::DELETE,
+            DmlKind::Insert => PrivilegeSet::INSERT,
+            DmlKind::Update => PrivilegeSet::UPDATE,
+            DmlKind::Delete => PrivilegeSet::DELETE,
         }
     }
 }
 
 /// The target of a data-modifying statement: a table, named directly or reached through updatable views.
-pub(super) struct Target {
+pub(super) struct DmlTarget {
     pub(super) table: Arc<TableInfo>,
     /// The table's name in plans.
     pub(super) alias: String,
@@ -68,21 +69,21 @@ pub(super) struct Target {
     /// The columns that the statement sees.
     pub(super) scope: Scope,
     /// The combined effect of the views between the statement and the table, if there are any.
-    through: Option<Through>,
+    through: Option<ViewStack>,
     /// The relations from the named target down to the table, for recording privileges.
-    pub(super) way: WayThrough,
+    pub(super) write_path: WritePath,
     /// The role whose privileges apply to the table: the session's role, or the owner of the innermost view.
-    pub(super) whose: Whose,
+    pub(super) whose: PrivilegeRole,
     /// The row-level security conditions on existing rows.
-    pub(super) seen: Vec<Expr>,
+    pub(super) policy_filters: Vec<Expr>,
     /// The partitions or child tables that store the rows, if there are any.
     pub(super) parts: Option<Arc<Partitions>>,
-    verb: Verb,
+    verb: DmlKind,
 }
 
 /// The combined definition of a stack of updatable views over one table.
 #[derive(Debug, Default)]
-struct Through {
+struct ViewStack {
     /// The columns of the outermost view, as expressions over the table's row.
     exprs: Vec<Expr>,
     /// The combined WHERE conditions of the views.
@@ -90,10 +91,10 @@ struct Through {
     /// Whether any of the views is a `security_barrier`.
     is_barrier: bool,
     /// The WITH CHECK OPTION conditions, innermost view first.
-    checks: Vec<Check>,
+    checks: Vec<BoundCheck>,
     /// The relations below the outermost view, for recording privileges.
-    way: WayThrough,
-    whose: Whose,
+    way: WritePath,
+    whose: PrivilegeRole,
     /// The column defaults of the views, which override those of the table.
     defaults: Vec<(usize, Expr)>,
 }
@@ -105,7 +106,7 @@ fn written(schema: Option<&str>, name: &str) -> String {
     }
 }
 
-impl Target {
+impl DmlTarget {
     /// Returns the column defaults that the views override, by table column.
     pub(super) fn defaults(&self) -> &[(usize, Expr)] {
         self.through.as_ref().map_or(&[], |through| &through.defaults)
@@ -139,11 +140,11 @@ impl Target {
 
     /// Returns the conditions that precede the statement's own WHERE: first row-level security, then those of the views.
     pub(super) fn conditions(&self) -> Option<Expr> {
-        Expr::and(self.seen.iter().cloned().chain(self.of_views()).collect())
+        Expr::and(self.policy_filters.iter().cloned().chain(self.view_filter()).collect())
     }
 
     /// Returns the combined WHERE conditions of the views.
-    pub(super) fn of_views(&self) -> Option<Expr> {
+    pub(super) fn view_filter(&self) -> Option<Expr> {
         self.through.as_ref()?.filter.clone()
     }
 
@@ -154,7 +155,7 @@ impl Target {
     }
 
     /// Takes the WITH CHECK OPTION conditions that new rows must satisfy.
-    pub(super) fn view_checks(&mut self) -> Vec<Check> {
+    pub(super) fn view_checks(&mut self) -> Vec<BoundCheck> {
         self.through.as_mut().map(|through| std::mem::take(&mut through.checks)).unwrap_or_default()
     }
 
@@ -172,21 +173,21 @@ impl Target {
             Expr::Column(_) => "View columns that refer to system columns are not updatable.",
             _ => "View columns that are not columns of their base relation are not updatable.",
         };
-        let what = if self.verb == Verb::Insert { "insert into" } else { "update" };
+        let what = if self.verb == DmlKind::Insert { "insert into" } else { "update" };
         let message =
             format!("cannot {what} column \"{}\" of view \"{}\"", self.scope.columns[n].name, self.name);
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).detail(why))
     }
 
     /// Whether the views reference system columns, which requires the row ID after the table's columns.
-    pub(super) fn names_places(&self) -> bool {
+    pub(super) fn uses_system_columns(&self) -> bool {
         let is_behind = |part: &Expr| matches!(part, Expr::Column(n) if *n >= self.table.columns.len());
         let mut exprs = self.through.iter().flat_map(|through| through.exprs.iter().chain(&through.filter));
         exprs.any(|expr| expr.any(&mut |part| is_behind(part)))
     }
 
     /// Applies ONLY: if `only` is set, excludes the rows of child tables.
-    pub(super) fn alone(&mut self, only: bool) {
+    pub(super) fn apply_only(&mut self, only: bool) {
         self.parts.take_if(|parts| only && parts.inherited);
     }
 
@@ -198,7 +199,7 @@ impl Target {
 
 impl Binder<'_> {
     /// Returns the relation that a name referred to when the current view was created.
-    pub(super) fn meant(&self, schema: Option<&str>, name: &str) -> Option<Relation> {
+    pub(super) fn recorded_relation(&self, schema: Option<&str>, name: &str) -> Option<Relation> {
         let view = self.within.last()?;
         let written = written(schema, name);
         let mut meant = view.definition.meant().iter().filter(|m| m.written == written);
@@ -206,7 +207,7 @@ impl Binder<'_> {
     }
 
     /// Returns the type that a name referred to when the current view was created.
-    pub(super) fn meant_type(&self, schema: Option<&str>, name: &str) -> Option<Arc<TypeInfo>> {
+    pub(super) fn recorded_type(&self, schema: Option<&str>, name: &str) -> Option<Arc<TypeInfo>> {
         let view = self.within.last()?;
         let written = written(schema, name);
         let mut meant = view.definition.meant().iter().filter(|m| m.written == written);
@@ -214,14 +215,14 @@ impl Binder<'_> {
     }
 
     /// Returns the OID of the row type that a name referred to when the current view was created.
-    pub(super) fn meant_rows(&self, schema: Option<&str>, name: &str) -> Option<u32> {
+    pub(super) fn recorded_row_type(&self, schema: Option<&str>, name: &str) -> Option<u32> {
         let written = written(schema, name);
         let mut meant = self.within.last()?.definition.meant().iter().filter(|m| m.written == written);
         meant.find(|meant| meant.oid >= ROW_OF).map(|meant| meant.oid)
     }
 
     /// Returns the collation that a name referred to when the current view was created.
-    pub(super) fn meant_collation(&self, name: &ast::ObjectName) -> Option<u32> {
+    pub(super) fn recorded_collation(&self, name: &ast::ObjectName) -> Option<u32> {
         let view = self.within.last()?;
         let written = written(name.schema(), name.name());
         let mut meant = view.definition.meant().iter().filter(|m| m.written == written).map(|m| m.oid);
@@ -229,7 +230,7 @@ impl Binder<'_> {
     }
 
     /// Returns the routines that a name referred to when the current view was created, or `None` if none were recorded.
-    pub(super) fn meant_routines(&self, name: &ast::ObjectName) -> Option<Vec<Arc<RoutineInfo>>> {
+    pub(super) fn recorded_routines(&self, name: &ast::ObjectName) -> Option<Vec<Arc<RoutineInfo>>> {
         let view = self.within.last()?;
         let written = written(name.schema(), name.name()) + "()";
         let meant = view.definition.meant().iter().filter(|m| m.written == written);
@@ -283,7 +284,8 @@ impl Binder<'_> {
         }
         if let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) {
             let functions = recorder.functions.borrow();
-            let is_it = |given: &&GivenField| (&given.table, &given.name) == (&column.table, &column.name);
+            let is_it =
+                |given: &&FunctionColumnOrigin| (&given.table, &given.name) == (&column.table, &column.name);
             recorder.columns.borrow_mut().extend(functions.iter().filter(is_it).map(|given| given.origin));
         }
     }
@@ -296,7 +298,7 @@ impl Binder<'_> {
     }
 
     /// Records the output columns of functions in FROM, for the view being created.
-    pub(super) fn note_given(&self, fields: impl Iterator<Item = GivenField>) {
+    pub(super) fn note_function_columns(&self, fields: impl Iterator<Item = FunctionColumnOrigin>) {
         let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) else { return };
         for field in fields {
             self.note(String::new(), field.origin.0);
@@ -305,16 +307,16 @@ impl Binder<'_> {
     }
 
     /// Binds the query of a new view, and returns what its names resolved to.
-    pub fn view_query(&mut self, query: &ast::Query) -> SqlResult<(BoundQuery, Vec<Meant>)> {
-        self.noting_meant(|binder| binder.query(query))
+    pub fn view_query(&mut self, query: &ast::Query) -> SqlResult<(BoundQuery, Vec<ViewReference>)> {
+        self.recording_dependencies(|binder| binder.query(query))
     }
 
     /// Runs `f` to bind a definition that will be stored, and returns what its names resolved to.
-    pub(super) fn noting_meant<T>(
+    pub(super) fn recording_dependencies<T>(
         &mut self,
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
-    ) -> SqlResult<(T, Vec<Meant>)> {
-        self.recorder = Some(Recorder::default());
+    ) -> SqlResult<(T, Vec<ViewReference>)> {
+        self.recorder = Some(DependencyRecorder::default());
         let bound = f(self)?;
         let recorder = self.recorder.take().unwrap_or_default();
         if !self.params.is_empty() {
@@ -324,13 +326,13 @@ impl Binder<'_> {
         let meant = relations.into_iter().map(|(written, oid)| {
             let names = self.columns_of_rows(oid).map_or_else(Vec::new, names_of);
             let used = columns.range((oid, 0)..=(oid, usize::MAX)).map(|(_, n)| *n).collect();
-            Meant { written, oid, columns: names, used }
+            ViewReference { written, oid, columns: names, used }
         });
         Ok((bound, meant.collect()))
     }
 
     /// Renames a relation's columns to the names that they had when the current view was created, and hides columns added since.
-    pub(super) fn freeze(&self, oid: u32, scope: &mut Scope) {
+    pub(super) fn apply_recorded_column_names(&self, oid: u32, scope: &mut Scope) {
         let Some(view) = self.within.last() else { return };
         let Some(meant) = view.definition.meant().iter().find(|m| m.oid == oid) else { return };
         for column in scope.columns.iter_mut().filter(|c| c.table_oid == oid && c.attnum > 0) {
@@ -342,7 +344,7 @@ impl Binder<'_> {
     }
 
     /// Runs `f` inside a view: with its recorded names and its owner's privileges. Fails if the view is recursive.
-    pub(super) fn inside<T>(
+    pub(super) fn inside_view<T>(
         &mut self,
         view: &Arc<ViewInfo>,
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
@@ -351,26 +353,26 @@ impl Binder<'_> {
             let message = format!("infinite recursion detected in rules for relation \"{}\"", view.name);
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
-        self.as_owner(view, |binder| binder.by_definition(view, f))
+        self.as_owner(view, |binder| binder.with_recorded_names(view, f))
     }
 
     /// Runs `f` with the names that a stored definition recorded at creation, and with the enclosing queries and CTEs hidden.
-    pub(super) fn by_definition<T>(
+    pub(super) fn with_recorded_names<T>(
         &mut self,
         view: &Arc<ViewInfo>,
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
     ) -> SqlResult<T> {
-        let names_places = self.names_places;
-        self.names_places |= are_named(view.definition.text());
+        let names_places = self.uses_system_columns;
+        self.uses_system_columns |= may_mention_system_columns(view.definition.text());
         let common = std::mem::take(&mut self.common);
         let around = (std::mem::take(&mut self.around), std::mem::take(&mut self.from_base));
         let aggregates = self.aggregates.take();
         self.within.push(view.clone());
-        let result = self.nested(|binder| binder.apart_from_text(f));
+        let result = self.nested(|binder| binder.without_source(f));
         self.within.pop();
         (self.common, self.aggregates) = (common, aggregates);
         (self.around, self.from_base) = around;
-        self.names_places = names_places;
+        self.uses_system_columns = names_places;
         result
     }
 
@@ -379,8 +381,8 @@ impl Binder<'_> {
         &mut self,
         name: &ast::ObjectName,
         alias: Option<&str>,
-        verb: Verb,
-    ) -> SqlResult<Target> {
+        verb: DmlKind,
+    ) -> SqlResult<DmlTarget> {
         self.target_for(name, alias, verb, verb.needs())
     }
 
@@ -389,39 +391,61 @@ impl Binder<'_> {
         &mut self,
         name: &ast::ObjectName,
         alias: Option<&str>,
-        verb: Verb,
-        needs: Rights,
-    ) -> SqlResult<Target> {
+        verb: DmlKind,
+        needs: PrivilegeSet,
+    ) -> SqlResult<DmlTarget> {
         let shown = |name: &str| alias.unwrap_or(name).to_owned();
         if let Some(Relation::View(view)) = self.find(name)? {
             let used = self.use_relation(view.oid, needs);
             let (table, mut through) = self.unfold(&view, verb, false, (used, needs))?;
-            let mut way = WayThrough(vec![(used, None)]);
+            let mut way = WritePath(vec![(used, None)]);
             way.0.append(&mut through.way.0);
             let scope = Scope::of_columns(&view.columns, &shown(&view.name), view.oid);
             let (whose, through) = (through.whose, Some(through));
             let (alias, name, seen) = (table.name.clone(), view.name.clone(), Vec::new());
             let parts = self.parts_for(&table, verb);
-            return Ok(Target { table, alias, name, scope, through, way, whose, seen, parts, verb });
+            return Ok(DmlTarget {
+                table,
+                alias,
+                name,
+                scope,
+                through,
+                write_path: way,
+                whose,
+                policy_filters: seen,
+                parts,
+                verb,
+            });
         }
         let table = self.table(name, TableLock::RowExclusive)?;
-        let way = WayThrough(vec![(self.use_relation(table.oid, needs), None)]);
+        let way = WritePath(vec![(self.use_relation(table.oid, needs), None)]);
         let alias = shown(&table.name);
         let scope = Scope::of_table(&table, &alias);
         let (name, whose, seen) = (table.name.clone(), self.whose, Vec::new());
         let parts = self.parts_for(&table, verb);
-        Ok(Target { name, table, alias, scope, through: None, way, whose, seen, parts, verb })
+        Ok(DmlTarget {
+            name,
+            table,
+            alias,
+            scope,
+            through: None,
+            write_path: way,
+            whose,
+            policy_filters: seen,
+            parts,
+            verb,
+        })
     }
 
     /// Returns the partitions or child tables that a statement affects. INSERT ignores child tables, because it adds rows to the
     /// parent itself.
-    fn parts_for(&self, table: &Arc<TableInfo>, verb: Verb) -> Option<Arc<Partitions>> {
-        if verb == Verb::Insert { self.view.partitions(table) } else { self.view.spread(table) }
+    fn parts_for(&self, table: &Arc<TableInfo>, verb: DmlKind) -> Option<Arc<Partitions>> {
+        if verb == DmlKind::Insert { self.view.partitions(table) } else { self.view.expand_hierarchy(table) }
     }
 
     /// Returns whether each column of a view is updatable. The result is empty if the view is not automatically updatable.
-    pub(crate) fn changeable(&mut self, view: &Arc<ViewInfo>) -> Vec<bool> {
-        let found = self.unfold(view, Verb::Delete, false, (None, Rights::NONE));
+    pub(crate) fn updatable_columns(&mut self, view: &Arc<ViewInfo>) -> Vec<bool> {
+        let found = self.unfold(view, DmlKind::Delete, false, (None, PrivilegeSet::NONE));
         found.map_or_else(
             |_| Vec::new(),
             |(table, through)| through.exprs.iter().map(|expr| is_own_column(expr, &table)).collect(),
@@ -429,8 +453,8 @@ impl Binder<'_> {
     }
 
     /// Checks that a view is automatically updatable. The error explains why it is not.
-    pub fn changes_through(&mut self, view: &Arc<ViewInfo>) -> SqlResult<()> {
-        self.unfold(view, Verb::Update, false, (None, Rights::NONE)).map(|_| ())
+    pub fn check_updatable(&mut self, view: &Arc<ViewInfo>) -> SqlResult<()> {
+        self.unfold(view, DmlKind::Update, false, (None, PrivilegeSet::NONE)).map(|_| ())
     }
 
     /// Resolves an updatable view to its base table. `cascaded` means that an outer view's check option also applies to this one.
@@ -438,23 +462,24 @@ impl Binder<'_> {
     fn unfold(
         &mut self,
         view: &Arc<ViewInfo>,
-        verb: Verb,
+        verb: DmlKind,
         cascaded: bool,
-        used: (Option<usize>, Rights),
-    ) -> SqlResult<(Arc<TableInfo>, Through)> {
+        used: (Option<usize>, PrivilegeSet),
+    ) -> SqlResult<(Arc<TableInfo>, ViewStack)> {
         if view.oid < FIRST_USER_OID {
             let message = format!("permission denied for view {}", view.name);
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
         let query = view.definition.query()?;
-        let (select, name, alias) = simple(query).map_err(|why| not_updatable(view, verb, why))?;
+        let (select, name, alias) =
+            single_relation_query(query).map_err(|why| not_updatable(view, verb, why))?;
         self.tables.push((view.oid, TableLock::RowExclusive));
         let cascaded = cascaded || view.check_option() == Some("cascaded");
         let is_checked = cascaded || view.check_option().is_some();
-        let (table, through) = self.inside(view, |binder| {
+        let (table, through) = self.inside_view(view, |binder| {
             let found = binder.find(name)?.ok_or_else(|| undefined_table(name))?;
             let shown = alias.map_or(name.name(), |alias| &alias.name).to_owned();
-            let base = binder.use_behind(found.oid(), used.1, used.0);
+            let base = binder.use_base_relation(found.oid(), used.1, used.0);
             let (table, mut below, mut scope) = match &found {
                 Relation::View(inner) => {
                     let (table, through) = binder.unfold(inner, verb, cascaded, (base, used.1))?;
@@ -463,7 +488,7 @@ impl Binder<'_> {
                 _ => {
                     let table = binder.table(name, TableLock::RowExclusive)?;
                     let mut scope = Scope::of_table(&table, &shown);
-                    if binder.names_places && verb != Verb::Insert {
+                    if binder.uses_system_columns && verb != DmlKind::Insert {
                         scope.columns.push(id_column(&table, &shown));
                         if binder.parts_for(&table, verb).is_some() {
                             scope.columns.push(table_column(&table, &shown));
@@ -472,11 +497,11 @@ impl Binder<'_> {
                     (table, None, scope)
                 }
             };
-            binder.freeze(found.oid(), &mut scope);
-            let scope = super::from::aliased((Rel::One, scope), alias)?.1;
+            binder.apply_recorded_column_names(found.oid(), &mut scope);
+            let scope = super::from::aliased((Rel::SingleRow, scope), alias)?.1;
             binder.aggregates = Some(Vec::new());
             binder.windows = Some(super::window::Windows::default());
-            let sees_inserted = std::mem::replace(&mut binder.sees_inserted, verb == Verb::Insert);
+            let sees_inserted = std::mem::replace(&mut binder.sees_inserted, verb == DmlKind::Insert);
             let outputs = binder.outputs(&select.targets, &scope);
             let own = select.filter.as_ref().map(|condition| {
                 let typed = binder.expr(condition, &scope)?;
@@ -496,23 +521,23 @@ impl Binder<'_> {
                 Expr::Column(n) => Some(n).filter(|n| scope.columns[*n].attnum > 0),
                 _ => None,
             };
-            let mut way = WayThrough(vec![(base, Some(outputs.iter().map(behind).collect()))]);
+            let mut way = WritePath(vec![(base, Some(outputs.iter().map(behind).collect()))]);
             way.0.extend(below.iter_mut().flat_map(|below| std::mem::take(&mut below.way.0)));
             let (alias, name) = (shown, view.name.clone());
-            let none = WayThrough::default();
+            let none = WritePath::default();
             let whose = below.as_ref().map_or(binder.whose, |below| below.whose);
             let mut defaults =
                 below.as_mut().map_or_else(Vec::new, |below| std::mem::take(&mut below.defaults));
             let seen = Vec::new();
-            let mut target = Target {
+            let mut target = DmlTarget {
                 table,
                 alias,
                 name,
                 scope,
                 through: below,
-                way: none,
+                write_path: none,
                 whose,
-                seen,
+                policy_filters: seen,
                 parts: None,
                 verb,
             };
@@ -524,7 +549,7 @@ impl Binder<'_> {
                 if condition.any(&mut |part| matches!(part, Expr::Column(n) if *n >= width)) {
                     return Err(SqlError::unsupported("WITH CHECK OPTION on a view that filters by ctid"));
                 }
-                checks.push(Check { name: view.name.clone(), condition });
+                checks.push(BoundCheck { name: view.name.clone(), condition });
             }
             let filter = target.filter(own);
             for (column, expr) in
@@ -532,12 +557,12 @@ impl Binder<'_> {
             {
                 let Expr::Column(n) = expr else { continue };
                 defaults.retain(|(known, _)| known != n);
-                defaults.push((*n, binder.unused(|binder| binder.default_of(column))?));
+                defaults.push((*n, binder.without_recording_calls(|binder| binder.default_of(column))?));
             }
             let is_barrier = view.is_barrier() || target.is_behind_barrier();
-            Ok((target.table, Through { exprs, filter, is_barrier, checks, way, whose, defaults }))
+            Ok((target.table, ViewStack { exprs, filter, is_barrier, checks, way, whose, defaults }))
         })?;
-        if verb != Verb::Delete && !through.exprs.iter().any(|expr| is_own_column(expr, &table)) {
+        if verb != DmlKind::Delete && !through.exprs.iter().any(|expr| is_own_column(expr, &table)) {
             let why = "Views that have no updatable columns are not automatically updatable.";
             return Err(not_updatable(view, verb, why));
         }
@@ -557,7 +582,7 @@ fn names_of(columns: &[sextant_catalog::ColumnInfo]) -> Vec<String> {
 type Simple<'q> = (&'q ast::Select, &'q ast::ObjectName, Option<&'q Alias>);
 
 /// Returns the parts of a query that selects rows of a single relation, or the reason why it is not automatically updatable.
-pub(super) fn simple(query: &ast::Query) -> Result<Simple<'_>, &'static str> {
+pub(super) fn single_relation_query(query: &ast::Query) -> Result<Simple<'_>, &'static str> {
     const NOT_ONE: &str =
         "Views that do not select from a single table or view are not automatically updatable.";
     let select = match &query.body {
@@ -590,11 +615,11 @@ pub(super) fn simple(query: &ast::Query) -> Result<Simple<'_>, &'static str> {
     }
 }
 
-fn not_updatable(view: &ViewInfo, verb: Verb, why: &str) -> SqlError {
+fn not_updatable(view: &ViewInfo, verb: DmlKind, why: &str) -> SqlError {
     let (what, doing, event) = match verb {
-        Verb::Insert => ("insert into", "inserting into", "INSERT"),
-        Verb::Update => ("update", "updating", "UPDATE"),
-        Verb::Delete => ("delete from", "deleting from", "DELETE"),
+        DmlKind::Insert => ("insert into", "inserting into", "INSERT"),
+        DmlKind::Update => ("update", "updating", "UPDATE"),
+        DmlKind::Delete => ("delete from", "deleting from", "DELETE"),
     };
     let hint = format!(
         "To enable {doing} the view, provide an INSTEAD OF {event} trigger or an unconditional ON {event} DO INSTEAD rule."

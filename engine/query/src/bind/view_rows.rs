@@ -8,12 +8,12 @@ use sextant_parser::ast::Alias;
 use sextant_tables::txn::TableLock;
 use sextant_values::{Collation, Datum, SqlError, SqlResult, sqlstate};
 
-use super::from::{aliased, of_columns};
+use super::from::{aliased, scope_from_columns};
 use super::locking::{Locks, is_hidden};
 use super::rel::Rel;
 use super::select::returning_columns;
-use super::uses::to_read;
-use super::view::simple;
+use super::uses::read_privileges;
+use super::view::single_relation_query;
 use super::{Binder, BoundQuery, Scope, undefined_table};
 use crate::Column;
 use crate::expr::Expr;
@@ -27,12 +27,13 @@ impl Binder<'_> {
         alias: String,
         locks: &Locks<'_>,
     ) -> SqlResult<(Rel, Scope)> {
-        let is_locked = locks.of(&alias).is_some();
+        let is_locked = locks.lock_for(&alias).is_some();
         let lock = if is_locked { TableLock::RowShare } else { TableLock::AccessShare };
         self.tables.push((view.oid, lock));
-        self.use_relation(view.oid, to_read(is_locked));
-        let (rel, found) =
-            self.inside(view, |binder| binder.rows_to_lock(view.definition.query()?, &alias, locks))?;
+        self.use_relation(view.oid, read_privileges(is_locked));
+        let (rel, found) = self.inside_view(view, |binder| {
+            binder.subquery_with_locks(view.definition.query()?, &alias, locks)
+        })?;
         let mut scope = Scope::of_columns(&view.columns, &alias, view.oid);
         let ids = found.columns.iter().skip_while(|column| !is_hidden(column)).cloned();
         scope.columns.extend(ids);
@@ -45,7 +46,7 @@ impl Binder<'_> {
         }
         let rel = self.with_column_types(rel, &found, &scope);
         let shown = Expr::Const(Datum::Bool(true));
-        Ok((if view.is_barrier() { Rel::Secured(Box::new(rel), shown) } else { rel }, scope))
+        Ok((if view.is_barrier() { Rel::SecurityBarrier(Box::new(rel), shown) } else { rel }, scope))
     }
 
     /// Converts a view's rows to the types that its columns were created with. An earlier release may have inferred other types.
@@ -72,17 +73,17 @@ impl Binder<'_> {
 
     /// Binds a subquery in FROM and pushes down any locking clause for `alias`. A single-table subquery is locked together with
     /// the outer query, so that the outer conditions apply first. Any other subquery locks the rows that it returns.
-    pub(super) fn rows_to_lock(
+    pub(super) fn subquery_with_locks(
         &mut self,
         query: &ast::Query,
         alias: &str,
         locks: &Locks<'_>,
     ) -> SqlResult<(Rel, Scope)> {
-        let plain = |bound: BoundQuery| (bound.rel, of_columns(&bound.columns, alias));
-        if locks.is_nothing() {
+        let plain = |bound: BoundQuery| (bound.rel, scope_from_columns(&bound.columns, alias));
+        if locks.requests_nothing() {
             return self.query(query).map(plain);
         }
-        if let Ok(parts) = simple(query)
+        if let Ok(parts) = single_relation_query(query)
             && query.order_by.is_empty()
             && query.locking.is_empty()
             && let Some(found) = self.rows_of_one(parts, alias, locks)?
@@ -101,7 +102,7 @@ impl Binder<'_> {
                 self.query(&query)
             }
         };
-        found.map(plain).map(|found| locks.copied(found, alias))
+        found.map(plain).map(|found| locks.with_row_copy(found, alias))
     }
 
     /// Binds a single-table subquery so that its row IDs reach the outer query. Returns `None` if its rows do not correspond to
@@ -113,19 +114,19 @@ impl Binder<'_> {
         locks: &Locks<'_>,
     ) -> SqlResult<Option<(Rel, Scope)>> {
         let found = self.find(name)?;
-        let common = name.schema().is_none() && self.is_common(name.name());
-        let is_system = self.meant(name.schema(), name.name()).is_none()
+        let common = name.schema().is_none() && self.is_cte(name.name());
+        let is_system = self.recorded_relation(name.schema(), name.name()).is_none()
             && crate::system::find(name.schema(), name.name()).is_some();
         if common || is_system || matches!(found, Some(Relation::Sequence(_))) {
             return Ok(None);
         }
-        let found = found.ok_or_else(|| self.placed(undefined_table(name), name.at))?;
+        let found = found.ok_or_else(|| self.with_position(undefined_table(name), name.at))?;
         // Scan under the outermost alias, which is unique in the locking query's FROM clause.
         let (rel, mut scope) = match &found {
             Relation::View(view) => self.read_view(view, alias.to_owned(), locks)?,
             _ => self.rows_of_table((name, false), alias, locks)?,
         };
-        self.freeze(found.oid(), &mut scope);
+        self.apply_recorded_column_names(found.oid(), &mut scope);
         let ids: Vec<_> = scope.columns.extract_if(.., |column| is_hidden(column)).collect();
         let inner = own_alias.map_or(name.name(), |alias| &alias.name);
         scope.columns.iter_mut().for_each(|column| inner.clone_into(&mut column.table));
@@ -146,7 +147,7 @@ impl Binder<'_> {
         let columns = returning_columns(&outputs, &scope);
         let mut exprs: Vec<Expr> = outputs.into_iter().map(|output| output.typed.expr).collect();
         exprs.extend((0..ids.len()).map(|n| Expr::Column(scope.columns.len() + n)));
-        let mut shown = of_columns(&columns, alias);
+        let mut shown = scope_from_columns(&columns, alias);
         shown.columns.extend(ids);
         Ok(Some((Rel::Project(Box::new(rel), exprs), shown)))
     }

@@ -9,10 +9,10 @@ use sextant_parser::ast::{FunctionCall, Over};
 use sextant_values::functions::resolve::Resolved;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
-use super::frame::{Edge, Frame};
+use super::frame::{Frame, FrameEdge};
 use super::rel::{Rel, SortKey};
 use super::select::{key_order, ordered_by};
-use super::{AggregateCall, Binder, Scope, Typed};
+use super::{AggregateCall, Binder, Scope, TypedExpr};
 use crate::aggregates::WindowFunction;
 use crate::expr::Expr;
 use crate::{aggregates, functions};
@@ -22,27 +22,27 @@ pub(super) const WINDOWING_ERROR: &str = "42P20";
 
 /// A call with OVER: an aggregate or a dedicated window function.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Windowed {
+pub enum WindowCall {
     Aggregate(AggregateCall),
     Function(WindowFunction, Vec<Expr>),
 }
 
-impl Windowed {
+impl WindowCall {
     /// Whether the call reads the window frame, as opposed to the whole partition.
-    pub fn is_of_frame(&self) -> bool {
+    pub fn uses_frame(&self) -> bool {
         match self {
-            Windowed::Aggregate(_) => true,
-            Windowed::Function(function, _) => function.is_of_frame(),
+            WindowCall::Aggregate(_) => true,
+            WindowCall::Function(function, _) => function.uses_frame(),
         }
     }
 
     /// Switches a user-defined aggregate to moving-aggregate mode, for frames whose start moves. Calls with volatile arguments are
     /// unchanged.
-    fn moving(self) -> Windowed {
+    fn moving(self) -> WindowCall {
         match self {
-            Windowed::Aggregate(call) if !call.exprs().any(Expr::is_volatile) => {
-                let made = call.made.as_ref().map(|made| Arc::new(made.moving()));
-                Windowed::Aggregate(AggregateCall { made, ..call })
+            WindowCall::Aggregate(call) if !call.exprs().any(Expr::is_volatile) => {
+                let made = call.user_defined.as_ref().map(|made| Arc::new(made.moving()));
+                WindowCall::Aggregate(AggregateCall { user_defined: made, ..call })
             }
             other => other,
         }
@@ -51,15 +51,15 @@ impl Windowed {
     /// Returns the expressions that are evaluated for each input row.
     pub fn exprs(&self) -> Vec<&Expr> {
         match self {
-            Windowed::Aggregate(call) => call.exprs().collect(),
-            Windowed::Function(_, args) => args.iter().collect(),
+            WindowCall::Aggregate(call) => call.exprs().collect(),
+            WindowCall::Function(_, args) => args.iter().collect(),
         }
     }
 
     pub(crate) fn exprs_mut(&mut self) -> Vec<&mut Expr> {
         match self {
-            Windowed::Aggregate(call) => call.exprs_mut().collect(),
-            Windowed::Function(_, args) => args.iter_mut().collect(),
+            WindowCall::Aggregate(call) => call.exprs_mut().collect(),
+            WindowCall::Function(_, args) => args.iter_mut().collect(),
         }
     }
 }
@@ -79,19 +79,19 @@ struct Window {
 pub(super) struct Windows {
     named: Vec<(String, Window)>,
     /// Each call, with the index of its window in `used`.
-    calls: Vec<(Windowed, usize)>,
+    calls: Vec<(WindowCall, usize)>,
     used: Vec<Window>,
 }
 
 /// A group of window calls that share PARTITION BY and ORDER BY, and so are computed by one plan node.
 #[derive(Debug, Clone)]
-pub struct Windowing {
+pub struct WindowGroup {
     /// The PARTITION BY columns. `order` holds the ORDER BY columns.
     pub partition: Vec<(usize, SqlType)>,
     pub order: Vec<(usize, SortKey)>,
     pub frames: Vec<Frame>,
     /// Each call, with the index of its frame in `frames`.
-    pub calls: Vec<(Windowed, usize)>,
+    pub calls: Vec<(WindowCall, usize)>,
 }
 
 impl Binder<'_> {
@@ -129,7 +129,7 @@ impl Binder<'_> {
         for (name, window) in windows {
             if named.iter().any(|(other, _)| other == name) {
                 let error = SqlError::new(WINDOWING_ERROR, format!("window \"{name}\" is already defined"));
-                return Err(self.placed(error, window.at));
+                return Err(self.with_position(error, window.at));
             }
             let bound = self.window(window, &named, false, scope)?;
             named.push((name.clone(), bound));
@@ -138,7 +138,12 @@ impl Binder<'_> {
     }
 
     /// Binds a call with OVER.
-    pub(super) fn windowed(&mut self, call: &FunctionCall, over: &Over, scope: &Scope) -> SqlResult<Typed> {
+    pub(super) fn call_with_over(
+        &mut self,
+        call: &FunctionCall,
+        over: &Over,
+        scope: &Scope,
+    ) -> SqlResult<TypedExpr> {
         let Some(mut windows) = self.windows.take() else { return Err(self.no_window_here()) };
         let bound = self.without_windows("window function calls cannot be nested", |binder| {
             let why = "window function calls cannot contain set-returning function calls";
@@ -147,22 +152,23 @@ impl Binder<'_> {
                 Over::Name(name) => find(&windows.named, name)?.clone(),
                 Over::Window(window) => binder.window(window, &windows.named, true, scope)?,
             };
-            let windowed = if window.frame.start == Edge::Unbounded { windowed } else { windowed.moving() };
+            let windowed =
+                if window.frame.start == FrameEdge::Unbounded { windowed } else { windowed.moving() };
             Ok((windowed, window, result))
         });
         let typed = bound.map(|(windowed, window, result)| {
             let window = place(&mut windows.used, window);
             if windowed.exprs().into_iter().any(Expr::is_volatile) {
                 windows.calls.push((windowed, window));
-                return Typed::new(Expr::Window(windows.calls.len() - 1), result);
+                return TypedExpr::new(Expr::Window(windows.calls.len() - 1), result);
             }
-            Typed::new(Expr::Window(place(&mut windows.calls, (windowed, window))), result)
+            TypedExpr::new(Expr::Window(place(&mut windows.calls, (windowed, window))), result)
         });
         self.windows = Some(windows);
         typed
     }
 
-    fn window_call(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<(Windowed, SqlType)> {
+    fn window_call(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<(WindowCall, SqlType)> {
         let name = call.name.name();
         let refused = [
             (call.distinct, "DISTINCT is not implemented for window functions".to_owned()),
@@ -179,12 +185,12 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         if !WindowFunction::exists(name) {
-            if aggregates::named(name).is_empty() && self.made_meant(call).is_empty() {
+            if aggregates::overloads(name).is_empty() && self.user_aggregate_candidates(call).is_empty() {
                 return Err(self.not_for_windows(call, scope));
             }
             let call = self.aggregate_call(call, scope)?;
             let result = call.result;
-            return Ok((Windowed::Aggregate(call), result));
+            return Ok((WindowCall::Aggregate(call), result));
         }
         if call.filter.is_some() {
             let message = "FILTER is not implemented for non-aggregate window functions";
@@ -197,8 +203,8 @@ impl Binder<'_> {
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let found = WindowFunction::find(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
         let Resolved { function, types, result } = found;
-        let result = result.with_collation(self.together(&args)?.collation);
-        Ok((Windowed::Function(function.run, self.coerce_all(args, &types)?), result))
+        let result = result.with_collation(self.common_collation(&args)?.collation);
+        Ok((WindowCall::Function(function.run, self.coerce_all(args, &types)?), result))
     }
 
     fn not_for_windows(&mut self, call: &FunctionCall, scope: &Scope) -> SqlError {
@@ -225,7 +231,7 @@ impl Binder<'_> {
     ) -> SqlResult<Window> {
         let why = "window functions are not allowed in window definitions";
         let bound = self.without_windows(why, |binder| binder.window_of(window, named, over, scope));
-        bound.map_err(|error| self.placed(error, window.at))
+        bound.map_err(|error| self.with_position(error, window.at))
     }
 
     fn window_of(
@@ -238,14 +244,14 @@ impl Binder<'_> {
         let (mut partition, mut order) = (Vec::new(), Vec::new());
         for item in &window.order_by {
             let typed = self.expr(&item.value, scope)?;
-            let Typed { expr, ty, .. } = self.known(typed)?;
-            let ty = ordered_by(item, self.arranged(ty)?);
+            let TypedExpr { expr, ty, .. } = self.unknown_to_text(typed)?;
+            let ty = ordered_by(item, self.sort_key_type(ty)?);
             order.push(SortKey { expr, ty, order: key_order(item)? });
         }
         for expr in &window.partition_by {
             let typed = self.expr(expr, scope)?;
-            let Typed { expr, ty, .. } = self.known(typed)?;
-            partition.push((expr, self.arranged(ty)?));
+            let TypedExpr { expr, ty, .. } = self.unknown_to_text(typed)?;
+            partition.push((expr, self.sort_key_type(ty)?));
         }
         if let Some(name) = &window.base {
             let base = find(named, name)?;
@@ -318,7 +324,7 @@ impl Windows {
         let width = rel.width();
         // Partition and sort keys become columns, so that each is computed once and identical sorts can be recognized.
         let mut columns: Vec<Expr> = (0..width).map(Expr::Column).collect();
-        let mut steps: Vec<Windowing> = Vec::new();
+        let mut steps: Vec<WindowGroup> = Vec::new();
         let mut places = Vec::with_capacity(self.calls.len());
         for (call, window) in self.calls {
             let Window { partition, order, frame, .. } = self.used[window].clone();
@@ -329,7 +335,7 @@ impl Windows {
                 (n, SortKey { expr: Expr::Column(n), ..by })
             });
             let wanted =
-                Windowing { partition, order: order.collect(), frames: Vec::new(), calls: Vec::new() };
+                WindowGroup { partition, order: order.collect(), frames: Vec::new(), calls: Vec::new() };
             let step = steps.iter().position(|step| step.has_rows_of(&wanted)).unwrap_or_else(|| {
                 steps.push(wanted);
                 steps.len() - 1
@@ -343,7 +349,7 @@ impl Windows {
             rel = Rel::Project(Box::new(rel), columns);
         }
         let mut starts = vec![0; steps.len()];
-        for n in in_turn(&steps) {
+        for n in evaluation_order(&steps) {
             let step = steps[n].clone();
             starts[n] = end;
             end += step.calls.len();
@@ -367,13 +373,13 @@ fn put_columns(expr: &mut Expr, column: &dyn Fn(usize) -> usize) {
         *expr = Expr::Column(column(*n));
         return;
     }
-    expr.each_part_mut(&mut |part| put_columns(part, column));
+    expr.for_each_child_mut(&mut |part| put_columns(part, column));
 }
 
 /// Orders the window nodes as PostgreSQL does: the last written comes first, and each is followed by those that can reuse its sort
 /// order.
-fn in_turn(steps: &[Windowing]) -> Vec<usize> {
-    let keys: Vec<Vec<SortKey>> = steps.iter().map(Windowing::sort_keys).collect();
+fn evaluation_order(steps: &[WindowGroup]) -> Vec<usize> {
+    let keys: Vec<Vec<SortKey>> = steps.iter().map(WindowGroup::sort_keys).collect();
     let mut known: Vec<usize> = Vec::new();
     for step in steps {
         let order = step.order.iter().map(|(n, _)| *n);
@@ -396,11 +402,11 @@ fn in_turn(steps: &[Windowing]) -> Vec<usize> {
     turn
 }
 
-impl Windowing {
+impl WindowGroup {
     /// Whether `other` has the same partition keys and the same ordering.
-    fn has_rows_of(&self, other: &Windowing) -> bool {
+    fn has_rows_of(&self, other: &WindowGroup) -> bool {
         let all_in =
-            |a: &Windowing, b: &Windowing| a.partition.iter().all(|column| b.partition.contains(column));
+            |a: &WindowGroup, b: &WindowGroup| a.partition.iter().all(|column| b.partition.contains(column));
         self.order == other.order && all_in(self, other) && all_in(other, self)
     }
 

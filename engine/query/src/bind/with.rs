@@ -8,8 +8,8 @@ use sextant_parser::ast::{CommonTable, Statement, With};
 use sextant_parser::{Node, walk_query};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::common::CommonQuery;
-use super::from::{of_columns, renamed};
+use super::common::Cte;
+use super::from::{renamed, scope_from_columns};
 use super::rel::{Rel, WorkingTable};
 use super::{Binder, BoundDelete, BoundInsert, BoundQuery, BoundUpdate, Scope};
 use crate::Column;
@@ -17,14 +17,14 @@ use crate::expr::Expr;
 
 /// The bound statement of a data-modifying CTE.
 #[derive(Debug)]
-pub enum BoundChange {
+pub enum BoundModifyingCte {
     Insert(BoundInsert),
     Update(BoundUpdate),
     Delete(BoundDelete),
 }
 
 /// A CTE name that is in scope.
-pub(super) struct Common {
+pub(super) struct CteBinding {
     name: String,
     source: Source,
     scope: Scope,
@@ -35,7 +35,7 @@ pub(super) struct Common {
 
 enum Source {
     /// An ordinary CTE. `args` are its outer references, as expressions at nesting `level`.
-    Query { query: Arc<CommonQuery>, args: Vec<Expr>, level: usize },
+    Query { query: Arc<Cte>, args: Vec<Expr>, level: usize },
     /// The self-reference in a recursive term. `within_expressions` is the subquery nesting depth of that term.
     Itself { table: Arc<WorkingTable>, within_expressions: usize },
     /// The self-reference in the non-recursive term, where using it is an error.
@@ -69,7 +69,7 @@ impl Binder<'_> {
         for (n, table) in with.queries.iter().enumerate() {
             if with.queries[..n].iter().any(|other| other.name == table.name) {
                 let message = format!("WITH query name \"{}\" specified more than once", table.name);
-                return Err(self.placed(SqlError::new(sqlstate::DUPLICATE_ALIAS, message), table.at));
+                return Err(self.with_position(SqlError::new(sqlstate::DUPLICATE_ALIAS, message), table.at));
             }
         }
         if !with.recursive {
@@ -96,14 +96,14 @@ impl Binder<'_> {
         Ok(())
     }
 
-    fn common_table(&mut self, table: &CommonTable, is_recursive: bool) -> SqlResult<Common> {
+    fn common_table(&mut self, table: &CommonTable, is_recursive: bool) -> SqlResult<CteBinding> {
         if !is_recursive && (table.search.is_some() || table.cycle.is_some()) {
             return Err(SqlError::syntax("WITH query is not recursive"));
         }
         let (first, level) = (self.subqueries.len(), self.around.len());
         let outer = self.aggregates.take();
         // Collect the CTE's outer references separately, because it may be read from a deeper query level.
-        let bound = self.looking_at(&Scope::default(), |binder| match &*table.statement {
+        let bound = self.with_outer_scope(&Scope::default(), |binder| match &*table.statement {
             Statement::Query(query) if is_recursive => {
                 binder.nested(|binder| binder.recursive(table, query)).map(|bound| (bound, true, None))
             }
@@ -114,47 +114,46 @@ impl Binder<'_> {
         });
         self.aggregates = outer;
         let ((BoundQuery { rel, columns }, runs_once, change), args) = bound?;
-        let scope = of_columns(&columns, &table.name);
+        let scope = scope_from_columns(&columns, &table.name);
         let (rel, scope) = renamed((rel, scope), &table.name, &table.columns)?;
         let subqueries = first..self.subqueries.len();
-        let mut query =
-            CommonQuery::new(&table.name, rel, table.materialized, runs_once, self.ctx.paths().rewrites);
+        let mut query = Cte::new(&table.name, rel, table.materialized, runs_once, self.ctx.paths().rewrites);
         query.changes_rows = change.is_some();
         let query = Arc::new(query);
         let is_silent = change.is_some() && columns.is_empty();
         if let Some(change) = change {
-            self.changes.push((query.clone(), change, self.subqueries.len()));
+            self.modifying_ctes.push((query.clone(), change, self.subqueries.len()));
         }
         let source = if is_silent { Source::Nothing } else { Source::Query { query, args, level } };
-        Ok(Common { name: table.name.clone(), source, scope, subqueries, used: false })
+        Ok(CteBinding { name: table.name.clone(), source, scope, subqueries, used: false })
     }
 
     /// Binds a data-modifying CTE. The relation is a placeholder, because the RETURNING rows are produced before the CTE is read.
-    fn common_change(&mut self, change: &Statement) -> SqlResult<(BoundQuery, BoundChange)> {
+    fn common_change(&mut self, change: &Statement) -> SqlResult<(BoundQuery, BoundModifyingCte)> {
         if self.depth > 0 {
             let message = "WITH clause containing a data-modifying statement must be at the top level";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         let rewritten = match crate::rewrite::rewrite(self, change, None)? {
-            Some(made) => Some(made.alone("data-modifying statements in WITH")?),
+            Some(made) => Some(made.into_single_statement("data-modifying statements in WITH")?),
             None => None,
         };
         let change = rewritten.as_ref().unwrap_or(change);
-        let (change, columns): (BoundChange, Vec<Column>) = match change {
+        let (change, columns): (BoundModifyingCte, Vec<Column>) = match change {
             Statement::Insert(insert) => {
                 let mut bound = self.insert(insert)?;
                 let columns = std::mem::take(&mut bound.returning.columns);
-                (BoundChange::Insert(bound), columns)
+                (BoundModifyingCte::Insert(bound), columns)
             }
             Statement::Update(update) => {
                 let mut bound = self.update(update)?;
                 let columns = std::mem::take(&mut bound.returning.columns);
-                (BoundChange::Update(bound), columns)
+                (BoundModifyingCte::Update(bound), columns)
             }
             Statement::Delete(delete) => {
                 let mut bound = self.delete(delete)?;
                 let columns = std::mem::take(&mut bound.returning.columns);
-                (BoundChange::Delete(bound), columns)
+                (BoundModifyingCte::Delete(bound), columns)
             }
             _ => return Err(SqlError::unsupported("this statement in WITH")),
         };
@@ -175,19 +174,19 @@ impl Binder<'_> {
             }
             None => (Source::Early, Scope::default()),
         };
-        self.common.push(Common { name: name.to_owned(), source, scope, subqueries: 0..0, used: true });
+        self.common.push(CteBinding { name: name.to_owned(), source, scope, subqueries: 0..0, used: true });
         let result = f(self);
         self.common.pop();
         result
     }
 
     /// Whether a name in FROM refers to a CTE.
-    pub(super) fn is_common(&self, name: &str) -> bool {
+    pub(super) fn is_cte(&self, name: &str) -> bool {
         self.common.iter().any(|common| common.name == name)
     }
 
     /// Binds a reference to a CTE. Returns `None` if no CTE has that name.
-    pub(super) fn common(&mut self, name: &str) -> SqlResult<Option<(Rel, Scope)>> {
+    pub(super) fn cte_reference(&mut self, name: &str) -> SqlResult<Option<(Rel, Scope)>> {
         let Some(n) = self.common.iter().rposition(|common| common.name == name) else { return Ok(None) };
         self.common[n].used = true;
         let scope = self.common[n].scope.clone();
@@ -199,7 +198,7 @@ impl Binder<'_> {
                         format!("recursive reference to query \"{name}\" must not appear within a subquery");
                     return Err(SqlError::new(INVALID_RECURSION, message));
                 }
-                return Ok(Some((Rel::Working(table.clone()), scope)));
+                return Ok(Some((Rel::WorkTableScan(table.clone()), scope)));
             }
             Source::Early => {
                 let message = format!(
@@ -213,8 +212,8 @@ impl Binder<'_> {
             }
         };
         query.add_reader();
-        let args = args.into_iter().map(|arg| self.passed(level, arg)).collect();
-        Ok(Some((Rel::Common(query, args), scope)))
+        let args = args.into_iter().map(|arg| self.outer_reference(level, arg)).collect();
+        Ok(Some((Rel::CteScan(query, args), scope)))
     }
 }
 

@@ -20,7 +20,7 @@ use sextant_values::{SqlError, SqlResult, now_micros, sqlstate};
 use sextant_volume::BoxFuture;
 
 use crate::bound_catalog::BoundCatalog;
-use crate::database::sessions::{Around, Databases, Users};
+use crate::database::sessions::{Connections, DatabaseSiblings, Databases};
 use crate::database::statement_stats::Statements;
 
 /// A callback from the SQL layer that runs when a writer opens a database, before any session uses it.
@@ -40,8 +40,8 @@ pub struct OpenDatabase {
     name: RwLock<Option<Arc<str>>>,
     /// The interface to the other engines of the volume.
     replication: OnceLock<Arc<dyn Replication>>,
-    pub around: Around,
-    pub(crate) users: Users,
+    pub siblings: DatabaseSiblings,
+    pub(crate) users: Connections,
     on_open: OnOpen,
 }
 
@@ -68,8 +68,8 @@ impl OpenDatabase {
             started: now_micros(),
             name: RwLock::new(name),
             replication: OnceLock::new(),
-            around: Around::First(Databases::default()),
-            users: Users::default(),
+            siblings: DatabaseSiblings::First(Databases::default()),
+            users: Connections::default(),
             on_open,
         });
         database.clean_up().await?;
@@ -80,7 +80,7 @@ impl OpenDatabase {
     }
 
     /// Opens another database of the same volume.
-    pub(crate) async fn open_beside(
+    pub(crate) async fn open_secondary(
         first: &Arc<OpenDatabase>,
         database: &DatabaseInfo,
     ) -> SqlResult<Arc<OpenDatabase>> {
@@ -88,10 +88,10 @@ impl OpenDatabase {
             SqlError::new(sqlstate::PROGRAM_LIMIT, "too many databases are open")
                 .hint("Restart the engine. It reopens only the databases that still exist.")
         })?;
-        let catalog = BoundCatalog(first.catalog.beside(txns.clone(), database).await?);
+        let catalog = BoundCatalog(first.catalog.open_other_database(txns.clone(), database).await?);
         let replication = OnceLock::new();
         if let Some(known) = first.replication() {
-            let _ = catalog.others.set(known.clone());
+            let _ = catalog.other_engines.set(known.clone());
             let _ = replication.set(known.clone());
         }
         let opened = Arc::new(OpenDatabase {
@@ -102,8 +102,8 @@ impl OpenDatabase {
             started: first.started,
             name: RwLock::new(None),
             replication,
-            around: Around::Beside(Arc::downgrade(first)),
-            users: Users::default(),
+            siblings: DatabaseSiblings::Secondary(Arc::downgrade(first)),
+            users: Connections::default(),
             on_open: first.on_open,
         });
         if !first.is_replica() {
@@ -115,7 +115,7 @@ impl OpenDatabase {
     /// Removes objects left over from earlier sessions, logs unusable definitions and starts background vacuum.
     async fn clean_up(self: &Arc<OpenDatabase>) -> SqlResult<()> {
         (self.on_open)(self).await?;
-        self.name_old_indexes();
+        self.warn_about_stale_collations();
         self.log_broken_definitions();
         let weak = Arc::downgrade(self);
         let tables = move || weak.upgrade().map(|database| database.cleanable()).unwrap_or_default();
@@ -154,7 +154,7 @@ impl OpenDatabase {
     }
 
     /// Logs a warning for each index that is unusable because it was built with another collation version.
-    fn name_old_indexes(&self) {
+    fn warn_about_stale_collations(&self) {
         let view = self.catalog.view(None);
         let database = self.name().unwrap_or_default();
         for relation in view.relations() {
@@ -186,7 +186,7 @@ impl OpenDatabase {
             let catalog = BoundCatalog::follow(txns.clone(), at).await?;
             let statements = Statements::default();
             let (name, replication, started) = (RwLock::new(name), OnceLock::new(), now_micros());
-            let (around, users) = (Around::First(Databases::default()), Users::default());
+            let (around, users) = (DatabaseSiblings::First(Databases::default()), Connections::default());
             Ok(Arc::new(OpenDatabase {
                 txns,
                 catalog,
@@ -195,7 +195,7 @@ impl OpenDatabase {
                 started,
                 name,
                 replication,
-                around,
+                siblings: around,
                 users,
                 on_open,
             }))
@@ -214,7 +214,7 @@ impl OpenDatabase {
             let mut others = self.others().await;
             let catalogs: Vec<&Catalog> =
                 others.iter().flat_map(|all| all.values()).map(|other| &*other.catalog).collect();
-            self.catalog.read_again(&catalogs, at, show).await?;
+            self.catalog.reload_at(&catalogs, at, show).await?;
             *self.name.write() = name;
             let view = self.catalog.view(None);
             let is_gone = |oid: u32| view.has_several_databases() && view.database(oid).is_none();
@@ -231,12 +231,12 @@ impl OpenDatabase {
 
     /// Reloads the in-memory catalog from its stored rows, as a restart would. For tests only: no DDL may commit meanwhile.
     pub fn reload_catalog(&self) -> BoxFuture<'_, SqlResult<()>> {
-        Box::pin(async move { self.catalog.read_again(&[], self.txns.pool().store().vdl(), || ()).await })
+        Box::pin(async move { self.catalog.reload_at(&[], self.txns.pool().store().vdl(), || ()).await })
     }
 
     /// Sets the interface to the other engines of the volume. Call this once, before the first session starts.
     pub fn set_replication(&self, replication: Arc<dyn Replication>) {
-        let _ = self.catalog.others.set(replication.clone());
+        let _ = self.catalog.other_engines.set(replication.clone());
         let _ = self.replication.set(replication);
     }
 
@@ -249,7 +249,7 @@ impl OpenDatabase {
     /// Whether this engine is a read replica.
     #[must_use]
     pub fn is_replica(&self) -> bool {
-        self.catalog.follows()
+        self.catalog.is_replica()
     }
 
     /// Returns the name that clients must connect to. `None` means that the volume predates database names and accepts any name.
@@ -273,7 +273,7 @@ impl OpenDatabase {
 
     /// Returns every committed table with its indexes, for vacuum.
     fn cleanable(&self) -> Vec<Cleanable> {
-        if self.is_gone() {
+        if self.is_dropped() {
             return Vec::new();
         }
         let view = self.catalog.view(None);

@@ -23,7 +23,7 @@ use tokio::sync::Notify;
 use crate::OpenDatabase;
 
 /// How long to wait for a database's sessions to end before reporting it as in use, as in PostgreSQL.
-const PATIENCE: Duration = Duration::from_secs(5);
+const SESSION_EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 const NOT_IN_STATE: &str = "55000";
 const TOO_MANY_CONNECTIONS: &str = "53300";
@@ -41,16 +41,16 @@ pub struct Databases {
 }
 
 /// How an open database reaches the other databases of its volume.
-pub enum Around {
+pub enum DatabaseSiblings {
     /// This is the database that the engine opened first, and it owns the registry.
     First(Databases),
     /// This is another database, with a reference to the first one.
-    Beside(Weak<OpenDatabase>),
+    Secondary(Weak<OpenDatabase>),
 }
 
 /// The connection counts and drop state of a database.
 #[derive(Debug, Default)]
-pub(crate) struct Users {
+pub(crate) struct Connections {
     count: Mutex<Count>,
     changed: Notify,
     /// Whether the database has been dropped or is being dropped.
@@ -85,14 +85,14 @@ impl Drop for SessionSlot {
 impl SessionSlot {
     /// Completes when the database is dropped. On a replica, the writer may drop it while sessions are connected.
     pub async fn dropped(&self) {
-        self.0.users.until(|| self.0.is_gone()).await;
+        self.0.users.until(|| self.0.is_dropped()).await;
     }
 }
 
 /// A guard that blocks new connections to a database.
-pub struct KeptOut(Arc<OpenDatabase>);
+pub struct ConnectionBlock(Arc<OpenDatabase>);
 
-impl Drop for KeptOut {
+impl Drop for ConnectionBlock {
     fn drop(&mut self) {
         self.0.users.count.lock().kept_out -= 1;
         self.0.users.changed.notify_waiters();
@@ -101,20 +101,20 @@ impl Drop for KeptOut {
 
 /// A guard that marks a database as being dropped, so that nothing reads its trees while they may be freed. When the guard is
 /// released, the database is closed, or returns to service if the DROP did not commit.
-pub struct Dropping {
+pub struct DropDatabaseGuard {
     database: Arc<OpenDatabase>,
     /// The database in which DROP DATABASE runs.
     by: Arc<OpenDatabase>,
 }
 
-impl Dropping {
-    pub fn begin(database: Arc<OpenDatabase>, by: Arc<OpenDatabase>) -> Dropping {
+impl DropDatabaseGuard {
+    pub fn begin(database: Arc<OpenDatabase>, by: Arc<OpenDatabase>) -> DropDatabaseGuard {
         database.users.set_gone(true);
-        Dropping { database, by }
+        DropDatabaseGuard { database, by }
     }
 }
 
-impl Drop for Dropping {
+impl Drop for DropDatabaseGuard {
     fn drop(&mut self) {
         let own = self.database.catalog.view(None).own_database();
         if self.by.catalog.view(None).database(own).is_some() {
@@ -123,7 +123,7 @@ impl Drop for Dropping {
         }
         // If the registry is locked right now, the next lookup removes the entry.
         if let Ok(first) = self.by.first()
-            && let Around::First(databases) = &first.around
+            && let DatabaseSiblings::First(databases) = &first.siblings
             && let Ok(mut open) = databases.open.try_lock()
         {
             open.remove(&own);
@@ -131,7 +131,7 @@ impl Drop for Dropping {
     }
 }
 
-impl Users {
+impl Connections {
     async fn until(&self, mut found: impl FnMut() -> bool) {
         loop {
             let notified = self.changed.notified();
@@ -154,9 +154,9 @@ impl Users {
 impl OpenDatabase {
     /// Returns the database that the engine opened first.
     pub fn first(self: &Arc<OpenDatabase>) -> SqlResult<Arc<OpenDatabase>> {
-        match &self.around {
-            Around::First(_) => Ok(self.clone()),
-            Around::Beside(first) => {
+        match &self.siblings {
+            DatabaseSiblings::First(_) => Ok(self.clone()),
+            DatabaseSiblings::Secondary(first) => {
                 first.upgrade().ok_or_else(|| SqlError::internal("the engine's databases are closed"))
             }
         }
@@ -164,7 +164,7 @@ impl OpenDatabase {
 
     /// Whether the database has been dropped or is being dropped.
     #[must_use]
-    pub fn is_gone(&self) -> bool {
+    pub fn is_dropped(&self) -> bool {
         self.users.gone.load(Ordering::Acquire)
     }
 
@@ -174,7 +174,7 @@ impl OpenDatabase {
     }
 
     /// Returns a database of the same volume, opening it if necessary.
-    pub fn beside<'a>(
+    pub fn open_sibling<'a>(
         self: &'a Arc<OpenDatabase>,
         database: &'a DatabaseInfo,
     ) -> BoxFuture<'a, SqlResult<Arc<OpenDatabase>>> {
@@ -183,13 +183,13 @@ impl OpenDatabase {
             if first.catalog.view(None).own_database() == database.oid {
                 return Ok(first);
             }
-            let Around::First(databases) = &first.around else { return Ok(first) };
+            let DatabaseSiblings::First(databases) = &first.siblings else { return Ok(first) };
             let mut open = databases.open.lock().await;
-            open.retain(|_, other| !other.is_gone());
+            open.retain(|_, other| !other.is_dropped());
             if let Some(known) = open.get(&database.oid) {
                 return Ok(known.clone());
             }
-            let opened = OpenDatabase::open_beside(&first, database).await?;
+            let opened = OpenDatabase::open_secondary(&first, database).await?;
             open.insert(database.oid, opened.clone());
             Ok(opened)
         })
@@ -204,7 +204,7 @@ impl OpenDatabase {
         for database in all {
             let Some(first) = first.upgrade() else { return };
             // The database may have been dropped in the meantime.
-            if let Err(error) = first.beside(&database).await
+            if let Err(error) = first.open_sibling(&database).await
                 && first.catalog.view(None).database(database.oid).is_some()
             {
                 tracing::warn!(%error, database = database.name, "a database cannot be opened");
@@ -232,11 +232,11 @@ impl OpenDatabase {
                         return Err(SqlError::new(NOT_IN_STATE, message));
                     }
                     let limit = usize::try_from(info.connection_limit).ok().filter(|_| !is_superuser);
-                    (self.beside(info).await?, limit)
+                    (self.open_sibling(info).await?, limit)
                 } else if self.name().is_none_or(|own| *own == *name) {
                     (self.clone(), None)
                 } else if is_template(name) && !self.is_replica() {
-                    self.list_databases("").await?;
+                    self.create_database_list("").await?;
                     continue;
                 } else {
                     return Err(undefined_database(name));
@@ -247,7 +247,7 @@ impl OpenDatabase {
                         let message = format!("too many connections for database \"{name}\"");
                         return Err(SqlError::new(TOO_MANY_CONNECTIONS, message));
                     }
-                    if count.kept_out == 0 && !found.is_gone() {
+                    if count.kept_out == 0 && !found.is_dropped() {
                         count.sessions += 1;
                         drop(count);
                         return Ok(SessionSlot(found));
@@ -260,8 +260,8 @@ impl OpenDatabase {
 
     /// Creates the volume's database list and the template databases. `name` is used for the existing database if that has no
     /// name.
-    pub async fn list_databases(&self, name: &str) -> SqlResult<()> {
-        self.may_list_databases().await?;
+    pub async fn create_database_list(&self, name: &str) -> SqlResult<()> {
+        self.check_multiple_databases_supported().await?;
         let mut txn = self.txns.begin(Isolation::ReadCommitted);
         txn.begin_statement();
         let name = self.name().unwrap_or_else(|| name.into());
@@ -271,7 +271,7 @@ impl OpenDatabase {
     }
 
     /// Fails with 55000 while any process in the cluster does not support multiple databases.
-    pub async fn may_list_databases(&self) -> SqlResult<()> {
+    pub async fn check_multiple_databases_supported(&self) -> SqlResult<()> {
         match self.replication() {
             Some(others) => others.adopt_databases().await,
             None => Ok(()),
@@ -283,7 +283,7 @@ impl OpenDatabase {
         let Some(listed) = self.catalog.view(None).database(database).cloned() else {
             return Ok(self.txns.bytes_in_use().await?);
         };
-        let measured = self.beside(&listed).await?;
+        let measured = self.open_sibling(&listed).await?;
         let mut bytes = 0;
         for tree in measured.catalog.own_trees() {
             bytes += self.txns.bytes_of(tree).await?;
@@ -292,11 +292,11 @@ impl OpenDatabase {
     }
 
     /// Blocks new connections and waits until only `own` sessions remain. On timeout, returns the number of other sessions.
-    pub async fn keep_out(self: &Arc<OpenDatabase>, own: usize) -> Result<KeptOut, usize> {
+    pub async fn block_connections(self: &Arc<OpenDatabase>, own: usize) -> Result<ConnectionBlock, usize> {
         self.users.count.lock().kept_out += 1;
-        let kept = KeptOut(self.clone());
+        let kept = ConnectionBlock(self.clone());
         let left = self.users.until(|| self.sessions() <= own);
-        match tokio::time::timeout(PATIENCE, left).await {
+        match tokio::time::timeout(SESSION_EXIT_TIMEOUT, left).await {
             Ok(()) => Ok(kept),
             Err(_) => Err(self.sessions() - own.min(self.sessions())),
         }
@@ -305,15 +305,15 @@ impl OpenDatabase {
     /// Locks and returns the other open databases, for a replica's catalog reload. Returns `None` unless this is the first
     /// database.
     pub async fn others(&self) -> Option<tokio::sync::MutexGuard<'_, BTreeMap<u32, Arc<OpenDatabase>>>> {
-        match &self.around {
-            Around::First(databases) => Some(databases.open.lock().await),
-            Around::Beside(_) => None,
+        match &self.siblings {
+            DatabaseSiblings::First(databases) => Some(databases.open.lock().await),
+            DatabaseSiblings::Secondary(_) => None,
         }
     }
 }
 
 /// Returns the error (55006) for a database that other sessions are using.
-pub fn in_use(message: String, others: usize) -> SqlError {
+pub fn database_in_use(message: String, others: usize) -> SqlError {
     let detail = match others {
         1 => "There is 1 other session using the database.".to_owned(),
         more => format!("There are {more} other sessions using the database."),

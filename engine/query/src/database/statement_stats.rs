@@ -14,7 +14,7 @@ const TEXT_BYTES_MAX: usize = 4096;
 
 /// The statistics entry of one normalized statement.
 #[derive(Debug)]
-pub struct Tally {
+pub struct StatementStatsEntry {
     pub id: i64,
     pub text: String,
     counts: Mutex<Counts>,
@@ -26,8 +26,8 @@ pub struct Counts {
     pub calls: u64,
     pub rows: u64,
     pub total: f64,
-    pub least: f64,
-    pub most: f64,
+    pub min_time: f64,
+    pub max_time: f64,
     /// The sum of squared deviations from the mean time.
     squares: f64,
 }
@@ -35,8 +35,8 @@ pub struct Counts {
 impl Counts {
     fn add(&mut self, time: f64, rows: u64) {
         let before = self.mean();
-        self.least = if self.calls == 0 { time } else { self.least.min(time) };
-        self.most = self.most.max(time);
+        self.min_time = if self.calls == 0 { time } else { self.min_time.min(time) };
+        self.max_time = self.max_time.max(time);
         self.calls += 1;
         self.rows += rows;
         self.total += time;
@@ -52,7 +52,7 @@ impl Counts {
     }
 }
 
-impl Tally {
+impl StatementStatsEntry {
     /// Records one execution.
     pub fn add(&self, time: Duration, rows: u64) {
         self.counts.lock().add(time.as_secs_f64() * 1e3, rows);
@@ -65,11 +65,11 @@ impl Tally {
 
 /// The statement statistics of one database, by query ID.
 #[derive(Debug, Default)]
-pub struct Statements(Mutex<HashMap<i64, Arc<Tally>>>);
+pub struct Statements(Mutex<HashMap<i64, Arc<StatementStatsEntry>>>);
 
 impl Statements {
     /// Returns the entry for a statement's text, creating it if necessary.
-    pub fn of(&self, text: &str) -> Arc<Tally> {
+    pub fn of(&self, text: &str) -> Arc<StatementStatsEntry> {
         let mut text = without_constants(text);
         let mut hasher = DefaultHasher::new();
         text.hash(&mut hasher);
@@ -86,13 +86,13 @@ impl Statements {
         }
         let end = (0..=TEXT_BYTES_MAX.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
         text.truncate(end.unwrap_or_default());
-        let tally = Arc::new(Tally { id, text, counts: Mutex::default() });
+        let tally = Arc::new(StatementStatsEntry { id, text, counts: Mutex::default() });
         all.insert(id, tally.clone());
         tally
     }
 
     /// Returns the entries of all statements that have run at least once.
-    pub fn all(&self) -> Vec<Arc<Tally>> {
+    pub fn all(&self) -> Vec<Arc<StatementStatsEntry>> {
         self.0.lock().values().filter(|tally| tally.counts().calls > 0).cloned().collect()
     }
 
@@ -221,7 +221,7 @@ mod tests {
         assert!(all.all().len() <= TEXTS_MAX);
         let counts = all.of("select often").counts();
         assert_eq!(
-            (counts.calls, counts.rows, counts.least, counts.most, counts.mean()),
+            (counts.calls, counts.rows, counts.min_time, counts.max_time, counts.mean()),
             (3, 6, 1.0, 3.0, 2.0)
         );
         assert!((counts.deviation() - (2.0_f64 / 3.0).sqrt()).abs() < 1e-9);

@@ -2,41 +2,41 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogView, ColumnInfo, PolicyCondition, TableInfo, stored_expr};
+use sextant_catalog::{CatalogSnapshot, ColumnInfo, PolicyCondition, TableInfo, stored_expr};
 use sextant_parser::ast;
 use sextant_values::{Datum, SqlResult, SqlType};
 
-use super::constant::Label;
-use super::relations::Entry;
+use super::constant::LiteralCast;
+use super::relations::RangeEntry;
 use super::term::{Kind, Term};
 use super::{Deparser, Style};
-use crate::bind::{Binder, Notes, Scope};
+use crate::bind::{Binder, DeparseNotes, Scope};
 use crate::expr::EvalCx;
 
 /// The names that a standalone expression can refer to.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Over<'a> {
+pub(crate) enum DeparseScope<'a> {
     /// The columns of the relation with this OID and name.
     Columns(u32, &'a str, &'a [ColumnInfo]),
     /// `VALUE` in a constraint of a domain over this type.
     Value(SqlType),
 }
 
-impl<'a> Over<'a> {
-    pub(crate) fn table(table: &'a TableInfo) -> Over<'a> {
-        Over::Columns(table.oid, &table.name, &table.columns)
+impl<'a> DeparseScope<'a> {
+    pub(crate) fn table(table: &'a TableInfo) -> DeparseScope<'a> {
+        DeparseScope::Columns(table.oid, &table.name, &table.columns)
     }
 
     fn scope(self) -> Scope {
         match self {
-            Over::Columns(oid, name, columns) => Scope::of_columns(columns, name, oid),
-            Over::Value(ty) => Scope::of_value(ty),
+            DeparseScope::Columns(oid, name, columns) => Scope::of_columns(columns, name, oid),
+            DeparseScope::Value(ty) => Scope::for_domain_check(ty),
         }
     }
 }
 
 /// Creates a binder for deparsing. An expression that refers only to its own row needs no database.
-fn binder<'a>(cx: &EvalCx<'a>, state: &Arc<CatalogView>) -> SqlResult<Binder<'a>> {
+fn binder<'a>(cx: &EvalCx<'a>, state: &Arc<CatalogSnapshot>) -> SqlResult<Binder<'a>> {
     match cx.db {
         Some(db) => Binder::new(db, cx.ctx, state.clone(), &[]),
         None => Ok(Binder::detached(cx.ctx, state.clone())),
@@ -46,30 +46,30 @@ fn binder<'a>(cx: &EvalCx<'a>, state: &Arc<CatalogView>) -> SqlResult<Binder<'a>
 /// Deparses an expression that is stored in the catalog.
 pub(crate) fn expression(
     cx: &EvalCx<'_>,
-    state: &Arc<CatalogView>,
-    over: Over<'_>,
+    state: &Arc<CatalogSnapshot>,
+    over: DeparseScope<'_>,
     text: &str,
     pretty: bool,
 ) -> SqlResult<String> {
-    Ok(written(cx, state, over, text, pretty)?.0)
+    Ok(deparse_standalone(cx, state, over, text, pretty)?.0)
 }
 
 /// Deparses an index key expression. It is parenthesized unless it looks like a function call.
-pub(crate) fn key(
+pub(crate) fn index_key(
     cx: &EvalCx<'_>,
-    state: &Arc<CatalogView>,
-    over: Over<'_>,
+    state: &Arc<CatalogSnapshot>,
+    over: DeparseScope<'_>,
     text: &str,
     pretty: bool,
 ) -> SqlResult<String> {
-    let (text, is_call) = written(cx, state, over, text, pretty)?;
+    let (text, is_call) = deparse_standalone(cx, state, over, text, pretty)?;
     Ok(if is_call { text } else { format!("({text})") })
 }
 
 /// Deparses the condition of a row security policy.
 pub(crate) fn policy(
     cx: &EvalCx<'_>,
-    state: &Arc<CatalogView>,
+    state: &Arc<CatalogSnapshot>,
     table: &Arc<TableInfo>,
     condition: &PolicyCondition,
     pretty: bool,
@@ -78,28 +78,28 @@ pub(crate) fn policy(
     // Parse the expression again to obtain source positions.
     let expr = stored_expr::expression(&expr.to_string())?;
     let (notes, columns) = binder(cx, state)?.notes_of_policy(table, condition, &expr)?;
-    let row = Entry::row(name, table.oid, columns);
+    let row = RangeEntry::row(name, table.oid, columns);
     Ok(over_row(cx, state, notes, (row, &expr), pretty).0)
 }
 
 /// Deparses a constant, with a cast if its type would otherwise be ambiguous.
-pub(crate) fn constant(cx: &EvalCx<'_>, state: &Arc<CatalogView>, value: &Datum, ty: SqlType) -> String {
-    let mut deparser = Deparser::new(cx, state, Notes::default(), Style { pretty: false, wrap: 0 });
-    deparser.constant_of(value, ty, Label::Needed);
+pub(crate) fn constant(cx: &EvalCx<'_>, state: &Arc<CatalogSnapshot>, value: &Datum, ty: SqlType) -> String {
+    let mut deparser = Deparser::new(cx, state, DeparseNotes::default(), Style { pretty: false, wrap: 0 });
+    deparser.constant_with_typmod(value, ty, LiteralCast::Needed);
     deparser.text
 }
 
-fn written(
+fn deparse_standalone(
     cx: &EvalCx<'_>,
-    state: &Arc<CatalogView>,
-    over: Over<'_>,
+    state: &Arc<CatalogSnapshot>,
+    over: DeparseScope<'_>,
     text: &str,
     pretty: bool,
 ) -> SqlResult<(String, bool)> {
     let expr = stored_expr::expression(text)?;
     let notes = binder(cx, state)?.notes_of_expression(&expr, &over.scope())?;
-    if let Over::Columns(oid, name, columns) = over {
-        let row = Entry::table_row(name, oid, columns);
+    if let DeparseScope::Columns(oid, name, columns) = over {
+        let row = RangeEntry::table_row(name, oid, columns);
         return Ok(over_row(cx, state, notes, (row, &expr), pretty));
     }
     let mut deparser = Deparser::new(cx, state, notes, Style { pretty, wrap: 0 });
@@ -109,9 +109,9 @@ fn written(
 
 fn over_row(
     cx: &EvalCx<'_>,
-    state: &Arc<CatalogView>,
-    notes: Notes,
-    (row, expr): (Entry, &ast::Expr),
+    state: &Arc<CatalogSnapshot>,
+    notes: DeparseNotes,
+    (row, expr): (RangeEntry, &ast::Expr),
     pretty: bool,
 ) -> (String, bool) {
     let mut deparser = Deparser::new(cx, state, notes, Style { pretty, wrap: 0 });
@@ -131,5 +131,5 @@ impl Deparser<'_> {
 }
 
 fn is_call(term: &Term<'_>) -> bool {
-    matches!(term.kind, Kind::Call(_) | Kind::Spelled(..) | Kind::List(..) | Kind::Word(_))
+    matches!(term.kind, Kind::Call(_) | Kind::SpecialSyntax(..) | Kind::List(..) | Kind::Word(_))
 }

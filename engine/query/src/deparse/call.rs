@@ -15,7 +15,7 @@ impl Deparser<'_> {
         let made = self.notes.routines.get(&call.name.at.0).and_then(|oid| self.view.routine(*oid));
         let wanted: Vec<SqlType> = match made {
             Some(routine) => routine.inputs().map(|input| input.of.ty).collect(),
-            None => self.taken(call, &types(&args)),
+            None => self.builtin_parameter_types(call, &types(&args)),
         };
         let converted = |(n, arg): (usize, Term<'q>)| match wanted.get(n) {
             Some(ty) if call.args[n].name.is_none() => self.converted(arg, *ty),
@@ -23,7 +23,7 @@ impl Deparser<'_> {
         };
         let args = args.into_iter().enumerate().map(converted);
         if let Some(spelling) = call.spelled {
-            return Term::new(Kind::Spelled(spelling, args.collect()), ty);
+            return Term::new(Kind::SpecialSyntax(spelling, args.collect()), ty);
         }
         let args = call.args.iter().map(|arg| arg.name.as_deref()).zip(args).collect();
         let name = match made {
@@ -35,21 +35,23 @@ impl Deparser<'_> {
     }
 
     /// Returns the parameter types of the built-in function that `call` resolves to.
-    fn taken(&self, call: &FunctionCall, given: &[SqlType]) -> Vec<SqlType> {
+    fn builtin_parameter_types(&self, call: &FunctionCall, given: &[SqlType]) -> Vec<SqlType> {
         let name = call.name.name();
         let sorted: Vec<SqlType> =
-            call.within_group.iter().map(|item| self.term(&item.value).given()).collect();
+            call.within_group.iter().map(|item| self.term(&item.value).resolution_type()).collect();
         let all = [given, &sorted].concat();
         let found = aggregates::find(name, &all).map(|found| found.types);
         let found = found.or_else(|_| WindowFunction::find(name, given).map(|found| found.types));
         let found = found.or_else(|_| functions::find(name, given).map(|found| found.types));
-        found.or_else(|_| functions::find_rows(name, given).map(|found| found.types)).unwrap_or_default()
+        found
+            .or_else(|_| functions::find_set_returning(name, given).map(|found| found.types))
+            .unwrap_or_default()
     }
 
     /// Returns the name of a collation as it is printed in SQL.
     pub(super) fn collation(&self, name: &ObjectName) -> String {
-        let oid = sextant_catalog::stored_expr::collation_of_name(name);
-        let shown = oid.and_then(|oid| self.cx.names.collation_shown(oid));
+        let oid = sextant_catalog::stored_expr::collation_oid_in_name(name);
+        let shown = oid.and_then(|oid| self.cx.names.collation_display_name(oid));
         shown.unwrap_or_else(|| quoted(name.name()))
     }
 }

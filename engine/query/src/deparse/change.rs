@@ -7,18 +7,18 @@ use sextant_parser::ast::{
 };
 
 use super::Deparser;
-use super::layout::STEP;
-use super::relations::{Entry, Source, columns_now};
+use super::layout::CLAUSE_INDENT;
+use super::relations::{RangeEntry, Source, columns_now};
 
 impl Deparser<'_> {
     /// Writes the action of a rule. `rows` are the range table entries that the action can refer to.
-    pub(super) fn action(&mut self, action: &Statement, rows: Vec<Entry>) {
+    pub(super) fn action(&mut self, action: &Statement, rows: Vec<RangeEntry>) {
         match action {
             Statement::Query(query) => {
                 self.query(query, None, rows);
             }
             Statement::Notify(notify) => {
-                self.line("", 0, STEP, 1);
+                self.line("", 0, CLAUSE_INDENT, 1);
                 self.text.push_str(&format!("NOTIFY {}", quoted(&notify.channel)));
                 if let Some(payload) = &notify.payload {
                     self.text.push_str(&format!(", '{}'", payload.replace('\'', "''")));
@@ -29,7 +29,7 @@ impl Deparser<'_> {
     }
 
     /// Writes an INSERT, UPDATE or DELETE statement.
-    pub(super) fn change(&mut self, change: &Statement, rows: Vec<Entry>) {
+    pub(super) fn change(&mut self, change: &Statement, rows: Vec<RangeEntry>) {
         let outer = (self.indent, std::mem::replace(&mut self.is_qualified, true));
         match change {
             Statement::Insert(insert) => self.insert(insert, rows),
@@ -45,11 +45,11 @@ impl Deparser<'_> {
         &mut self,
         (table, alias): (&ObjectName, Option<&Alias>),
         from: &[FromItem],
-        mut rows: Vec<Entry>,
+        mut rows: Vec<RangeEntry>,
     ) -> Option<u32> {
         let oid = self.notes.relations.get(&table.at.0).copied();
-        let source = oid.map_or_else(|| Source::Common(table.name().to_owned()), Source::Relation);
-        let mut target = Entry::new(source, table.name().to_owned(), alias);
+        let source = oid.map_or_else(|| Source::Cte(table.name().to_owned()), Source::Relation);
+        let mut target = RangeEntry::new(source, table.name().to_owned(), alias);
         if let (Some(oid), None) = (oid, alias) {
             target.name = Some(self.bare_name(oid));
         }
@@ -77,7 +77,7 @@ impl Deparser<'_> {
         }
     }
 
-    fn insert(&mut self, insert: &Insert, rows: Vec<Entry>) {
+    fn insert(&mut self, insert: &Insert, rows: Vec<RangeEntry>) {
         let alias = insert.alias.as_ref().map(|name| Alias { name: name.clone(), columns: Vec::new() });
         let table = self.open_change((&insert.table, alias.as_ref()), &[], rows);
         self.with(insert.with.as_ref());
@@ -89,7 +89,7 @@ impl Deparser<'_> {
             Some(QueryBody::Values(values)) => Some(&values[..]),
             _ => None,
         };
-        self.written_columns(
+        self.insert_columns(
             insert,
             table,
             values.and_then(|rows| rows.first()).map(|row| self.fields(row).len()),
@@ -117,7 +117,7 @@ impl Deparser<'_> {
     }
 
     /// Writes the column list of an INSERT: the named columns, or else the table's first `count` columns.
-    fn written_columns(&mut self, insert: &Insert, table: Option<u32>, count: Option<usize>) {
+    fn insert_columns(&mut self, insert: &Insert, table: Option<u32>, count: Option<usize>) {
         if insert.source.is_none() {
             return;
         }
@@ -181,7 +181,7 @@ impl Deparser<'_> {
         self.condition(" WHERE ", update.filter.as_ref(), 1);
     }
 
-    fn update(&mut self, update: &Update, rows: Vec<Entry>) {
+    fn update(&mut self, update: &Update, rows: Vec<RangeEntry>) {
         self.open_change((&update.table.name, update.alias.as_ref()), &update.from, rows);
         self.with(update.with.as_ref());
         self.begin();
@@ -233,7 +233,7 @@ impl Deparser<'_> {
         }
     }
 
-    fn delete(&mut self, delete: &Delete, rows: Vec<Entry>) {
+    fn delete(&mut self, delete: &Delete, rows: Vec<RangeEntry>) {
         self.open_change((&delete.table.name, delete.alias.as_ref()), &delete.using, rows);
         self.with(delete.with.as_ref());
         self.begin();

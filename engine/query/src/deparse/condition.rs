@@ -4,11 +4,11 @@ use sextant_parser::ast::{Elements, Expr, ExprKind, Matching};
 use sextant_values::SqlType;
 
 use super::Deparser;
-use super::term::{Asked, Kind, Term};
+use super::term::{Kind, SubLinkKind, Term};
 
 impl Deparser<'_> {
     /// Converts a boolean expression to a [`Term`].
-    pub(super) fn tested<'q>(&self, expr: &'q Expr, known: SqlType) -> Term<'q> {
+    pub(super) fn condition_term<'q>(&self, expr: &'q Expr, known: SqlType) -> Term<'q> {
         match &expr.kind {
             ExprKind::And(parts) => Term::condition(Kind::And(self.parts(parts, true))),
             ExprKind::Or(parts) => Term::condition(Kind::Or(self.parts(parts, false))),
@@ -29,14 +29,14 @@ impl Deparser<'_> {
                 Term::condition(Kind::Is(Box::new(self.term(arg)), words))
             }
             ExprKind::IsDistinct { left, right, negated } => {
-                let mut sides = self.sides("=", vec![self.term(left), self.term(right)]);
+                let mut sides = self.coerce_operands("=", vec![self.term(left), self.term(right)]);
                 let (Some(right), Some(left)) = (sides.pop(), sides.pop()) else { return self.term(left) };
                 let distinct = Term::condition(Kind::Distinct(Box::new((left, right))));
                 if *negated { distinct.not() } else { distinct }
             }
-            ExprKind::InList { arg, list, negated } => self.within(arg, list, *negated),
+            ExprKind::InList { arg, list, negated } => self.in_list_term(arg, list, *negated),
             ExprKind::InQuery { arg, query, negated } => {
-                let asked = Asked::Compared(self.compared_with(arg), "=".to_owned(), Some("ANY"));
+                let asked = SubLinkKind::Compared(self.compared_with(arg), "=".to_owned(), Some("ANY"));
                 let found = Term::condition(Kind::Query(asked, query));
                 if *negated { found.not() } else { found }
             }
@@ -44,14 +44,15 @@ impl Deparser<'_> {
                 let (symbol, quantifier) = (of.op.symbol.to_string(), if of.all { "ALL" } else { "ANY" });
                 match &of.right {
                     Elements::Query(query) => {
-                        let asked = Asked::Compared(self.compared_with(&of.left), symbol, Some(quantifier));
+                        let asked =
+                            SubLinkKind::Compared(self.compared_with(&of.left), symbol, Some(quantifier));
                         Term::condition(Kind::Query(asked, query))
                     }
                     Elements::Array(array) => {
                         let (left, array) = (self.term(&of.left), self.term(array));
                         let element = array.ty.element().unwrap_or(array.ty);
                         let beside = Term::new(Kind::Word(String::new()), element);
-                        let mut sides = self.sides(&symbol, vec![left, beside]);
+                        let mut sides = self.coerce_operands(&symbol, vec![left, beside]);
                         let array = match sides.pop().and_then(|beside| beside.ty.array()) {
                             Some(wanted) => self.converted(array, wanted),
                             None => array,
@@ -126,7 +127,7 @@ impl Deparser<'_> {
 
     /// Converts `arg IN (list)`. Items without column references are gathered into `= ANY (array)`, and the others are compared
     /// one by one.
-    fn within<'q>(&self, arg: &'q Expr, list: &'q [Expr], negated: bool) -> Term<'q> {
+    fn in_list_term<'q>(&self, arg: &'q Expr, list: &'q [Expr], negated: bool) -> Term<'q> {
         let symbol = if negated { "<>" } else { "=" };
         let left = self.term(arg);
         let items: Vec<Term<'q>> = list.iter().map(|item| self.term(item)).collect();
@@ -138,10 +139,10 @@ impl Deparser<'_> {
         let mut parts = Vec::new();
         if array.len() > 1 {
             let all: Vec<Term<'q>> = std::iter::once(left.clone()).chain(array.iter().cloned()).collect();
-            if let Some(of) = self.together(&all) {
+            if let Some(of) = self.common_type_of(&all) {
                 let items = array.drain(..).map(|item| self.converted(item, of)).collect();
                 let beside = Term::new(Kind::Word(String::new()), of);
-                let mut sides = self.sides(symbol, vec![left.clone(), beside]);
+                let mut sides = self.coerce_operands(symbol, vec![left.clone(), beside]);
                 let wanted = sides.pop().map_or(of, |beside| beside.ty);
                 let own = of.array().unwrap_or(of);
                 let array = self.converted(Term::new(Kind::Array(items), own), wanted.array().unwrap_or(own));

@@ -3,11 +3,11 @@
 use sextant_values::{Datum, SqlType, TypeCatalog, decode_text, oids, text_of};
 
 use super::Deparser;
-use crate::bind::Declared;
+use crate::bind::ResolvedType;
 
 /// Whether a literal is written with a `::type` cast.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Label {
+pub(super) enum LiteralCast {
     /// Never, because the caller appends its own cast.
     None,
     /// Only if the literal would otherwise be parsed as another type.
@@ -25,12 +25,12 @@ impl Deparser<'_> {
         text_of(value, ty, &self.cx.formatting())
     }
 
-    pub(super) fn constant(&mut self, value: &Datum, ty: SqlType, label: Label) {
-        self.constant_of(value, ty.plain(), label);
+    pub(super) fn constant(&mut self, value: &Datum, ty: SqlType, label: LiteralCast) {
+        self.constant_with_typmod(value, ty.plain(), label);
     }
 
     /// Writes a literal, including the type modifier (such as a length) in its cast.
-    pub(super) fn constant_of(&mut self, value: &Datum, ty: SqlType, label: Label) {
+    pub(super) fn constant_with_typmod(&mut self, value: &Datum, ty: SqlType, label: LiteralCast) {
         let text = self.value_text(value, ty);
         let is_number = text.starts_with(|c: char| c.is_ascii_digit());
         let quoted = || format!("'{}'", text.replace('\'', "''"));
@@ -43,7 +43,9 @@ impl Deparser<'_> {
             _ => (quoted(), false),
         };
         self.text.push_str(&shown);
-        if ty.oid != oids::UNKNOWN && (label == Label::Always || label == Label::Needed && !is_clear) {
+        if ty.oid != oids::UNKNOWN
+            && (label == LiteralCast::Always || label == LiteralCast::Needed && !is_clear)
+        {
             self.text.push_str("::");
             self.text.push_str(&self.type_shown(ty));
         }
@@ -59,7 +61,7 @@ impl Deparser<'_> {
         }
     }
 
-    pub(super) fn declared_shown(&self, of: &Declared) -> String {
+    pub(super) fn declared_shown(&self, of: &ResolvedType) -> String {
         let Some(user) = &of.user else { return self.type_shown(of.ty) };
         let name = self.cx.names.object_name(SqlType::REGTYPE, user.oid).unwrap_or_default();
         if user.is_element_of(of.ty) { name + "[]" } else { name }

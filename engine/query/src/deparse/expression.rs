@@ -8,14 +8,14 @@ use sextant_parser::ast::{
 use sextant_values::{Datum, SqlType};
 
 use super::Deparser;
-use super::constant::Label;
-use super::layout::GOES_ON;
-use super::relations::{Named, Source};
-use super::term::{Asked, Call, Case, Kind, Term, To};
+use super::constant::LiteralCast;
+use super::layout::CONTINUATION_INDENT;
+use super::relations::{ResolvedName, Source};
+use super::term::{Call, Case, CastTarget, Kind, SubLinkKind, Term};
 
 /// The kind of the parent expression, which determines whether a child needs parentheses.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Around<'t> {
+pub(super) enum ParentKind<'t> {
     /// An operator, and whether the child is its left operand.
     Operator(&'t str, bool),
     And,
@@ -35,28 +35,28 @@ fn is_product(symbol: &str) -> bool {
 }
 
 /// Whether `term` parses correctly without parentheses inside the parent `around`.
-fn is_simple(term: &Term<'_>, around: Around<'_>) -> bool {
+fn is_simple(term: &Term<'_>, around: ParentKind<'_>) -> bool {
     match &term.kind {
         Kind::Named(_) | Kind::Constant(..) | Kind::Word(_) => true,
-        Kind::Call(_) | Kind::Spelled(..) | Kind::Subscript(..) | Kind::Array(_) | Kind::Row(_) => true,
+        Kind::Call(_) | Kind::SpecialSyntax(..) | Kind::Subscript(..) | Kind::Array(_) | Kind::Row(_) => true,
         Kind::List(..) | Kind::Case(_) | Kind::Field(..) => true,
-        Kind::Cast(arg, to) => to.by_function || is_simple(arg, Around::Other),
+        Kind::Cast(arg, to) => to.by_function || is_simple(arg, ParentKind::Other),
         Kind::Operator(symbol, sides) => match around {
-            Around::Operator(outer, is_left) => {
+            ParentKind::Operator(outer, is_left) => {
                 let (own, outer) = (symbol.as_str(), outer);
                 sides.len() == 2
                     && (is_product(own) && is_sum(outer)
                         || is_left && is_sum(own) && is_sum(outer)
                         || is_left && is_product(own) && is_product(outer))
             }
-            Around::And | Around::Or | Around::Not | Around::List => true,
-            Around::Other => false,
+            ParentKind::And | ParentKind::Or | ParentKind::Not | ParentKind::List => true,
+            ParentKind::Other => false,
         },
         Kind::Query(..) | Kind::Is(..) | Kind::Distinct(_) => {
-            matches!(around, Around::And | Around::Or | Around::Not | Around::List)
+            matches!(around, ParentKind::And | ParentKind::Or | ParentKind::Not | ParentKind::List)
         }
-        Kind::And(_) | Kind::Not(_) => matches!(around, Around::And | Around::Or | Around::List),
-        Kind::Or(_) => matches!(around, Around::Or | Around::List),
+        Kind::And(_) | Kind::Not(_) => matches!(around, ParentKind::And | ParentKind::Or | ParentKind::List),
+        Kind::Or(_) => matches!(around, ParentKind::Or | ParentKind::List),
         Kind::Any(..) | Kind::Collate(..) | Kind::Rows(..) => false,
     }
 }
@@ -66,10 +66,10 @@ impl Deparser<'_> {
     pub(super) fn write(&mut self, term: &Term<'_>, implicit: bool) {
         match &term.kind {
             Kind::Named(named) => self.named_text(named, false),
-            Kind::Constant(value, _) => self.constant(value, term.ty, Label::Needed),
+            Kind::Constant(value, _) => self.constant(value, term.ty, LiteralCast::Needed),
             Kind::Word(word) => self.text.push_str(word),
             Kind::Call(call) => self.called(call),
-            Kind::Spelled(spelling, args) => self.spelled(*spelling, args),
+            Kind::SpecialSyntax(spelling, args) => self.spelled(*spelling, args),
             Kind::List(name, args) => {
                 self.text.push_str(name);
                 self.text.push('(');
@@ -79,46 +79,46 @@ impl Deparser<'_> {
             Kind::Operator(symbol, sides) => self.enclosed(|this| match &sides[..] {
                 [arg] => {
                     this.text.push_str(&format!("{symbol} "));
-                    this.write_in(arg, true, Around::Operator(symbol, false));
+                    this.write_in(arg, true, ParentKind::Operator(symbol, false));
                 }
                 sides => {
                     for (n, side) in sides.iter().enumerate() {
                         if n > 0 {
                             this.text.push_str(&format!(" {symbol} "));
                         }
-                        this.write_in(side, true, Around::Operator(symbol, n == 0));
+                        this.write_in(side, true, ParentKind::Operator(symbol, n == 0));
                     }
                 }
             }),
             Kind::Any(symbol, all, sides) => self.enclosed(|this| {
-                this.write_in(&sides.0, true, Around::Other);
+                this.write_in(&sides.0, true, ParentKind::Other);
                 this.text.push_str(&format!(" {symbol} {} (", if *all { "ALL" } else { "ANY" }));
-                this.write_in(&sides.1, true, Around::Other);
-                if matches!(sides.1.kind, Kind::Query(Asked::Value, _)) {
+                this.write_in(&sides.1, true, ParentKind::Other);
+                if matches!(sides.1.kind, Kind::Query(SubLinkKind::Value, _)) {
                     let ty = this.type_shown(sides.1.ty);
                     this.text.push_str(&format!("::{ty}"));
                 }
                 this.text.push(')');
             }),
-            Kind::And(parts) => self.junction(parts, " AND ", Around::And),
-            Kind::Or(parts) => self.junction(parts, " OR ", Around::Or),
+            Kind::And(parts) => self.junction(parts, " AND ", ParentKind::And),
+            Kind::Or(parts) => self.junction(parts, " OR ", ParentKind::Or),
             Kind::Not(arg) => self.enclosed(|this| {
                 this.text.push_str("NOT ");
-                this.write_in(arg, false, Around::Not);
+                this.write_in(arg, false, ParentKind::Not);
             }),
             Kind::Is(arg, words) => self.enclosed(|this| {
-                this.write_in(arg, words.ends_with("NULL"), Around::Other);
+                this.write_in(arg, words.ends_with("NULL"), ParentKind::Other);
                 this.text.push_str(&format!(" IS {words}"));
             }),
             Kind::Distinct(sides) => self.enclosed(|this| {
-                this.write_in(&sides.0, true, Around::Other);
+                this.write_in(&sides.0, true, ParentKind::Other);
                 this.text.push_str(" IS DISTINCT FROM ");
-                this.write_in(&sides.1, true, Around::Other);
+                this.write_in(&sides.1, true, ParentKind::Other);
             }),
-            Kind::Cast(arg, to) if to.implicit && !implicit => self.write_in(arg, false, Around::Other),
+            Kind::Cast(arg, to) if to.implicit && !implicit => self.write_in(arg, false, ParentKind::Other),
             Kind::Cast(arg, to) => self.converted_text(arg, to, term.ty),
             Kind::Collate(arg, collation) => self.enclosed(|this| {
-                this.write_in(arg, implicit, Around::Other);
+                this.write_in(arg, implicit, ParentKind::Other);
                 this.text.push_str(&format!(" COLLATE {collation}"));
             }),
             Kind::Case(case) => self.case(case),
@@ -149,12 +149,12 @@ impl Deparser<'_> {
                 self.in_parentheses(!is_plain, |this| this.write(arg, true));
                 self.text.push_str(&format!(".{}", quoted(field)));
             }
-            Kind::Query(asked, query) => self.asked(asked, query),
+            Kind::Query(asked, query) => self.write_sublink(asked, query),
         }
     }
 
     /// Writes a subexpression, with parentheses if pretty mode needs them inside the parent `around`.
-    fn write_in(&mut self, term: &Term<'_>, implicit: bool, around: Around<'_>) {
+    fn write_in(&mut self, term: &Term<'_>, implicit: bool, around: ParentKind<'_>) {
         let needs = self.style.pretty && !is_simple(term, around);
         self.in_parentheses(needs, |this| this.write(term, implicit));
     }
@@ -191,7 +191,7 @@ impl Deparser<'_> {
         }
     }
 
-    fn junction(&mut self, parts: &[Term<'_>], word: &str, around: Around<'_>) {
+    fn junction(&mut self, parts: &[Term<'_>], word: &str, around: ParentKind<'_>) {
         self.enclosed(|this| {
             for (n, part) in parts.iter().enumerate() {
                 if n > 0 {
@@ -214,25 +214,26 @@ impl Deparser<'_> {
     }
 
     /// Returns the unqualified name to print for a column reference.
-    pub(super) fn column_name(&self, named: &Named) -> Option<String> {
+    pub(super) fn column_name(&self, named: &ResolvedName) -> Option<String> {
         match named {
-            Named::Column(level, entry, column) => {
+            ResolvedName::Column(level, entry, column) => {
                 self.levels[*level].entries[*entry].shown.columns.get(*column).cloned().flatten()
             }
-            Named::System(_, _, name) => Some(name.clone()),
-            Named::Row(..) => None,
+            ResolvedName::System(_, _, name) => Some(name.clone()),
+            ResolvedName::Row(..) => None,
         }
     }
 
-    fn named_text(&mut self, named: &Named, at_top: bool) {
-        let (Named::Column(level, entry, _) | Named::Row(level, entry) | Named::System(level, entry, _)) =
-            named;
+    fn named_text(&mut self, named: &ResolvedName, at_top: bool) {
+        let (ResolvedName::Column(level, entry, _)
+        | ResolvedName::Row(level, entry)
+        | ResolvedName::System(level, entry, _)) = named;
         let of = &self.levels[*level].entries[*entry];
         let column = self.column_name(named);
         let table = of.name.as_deref().filter(|_| self.is_qualified || column.is_none()).map(quoted);
-        let row = matches!(named, Named::Row(..)).then(|| match of.source {
+        let row = matches!(named, ResolvedName::Row(..)).then(|| match of.source {
             Source::Relation(oid) => {
-                let shown = self.cx.names.finds_relation(oid).unwrap_or(true);
+                let shown = self.cx.names.relation_is_visible(oid).unwrap_or(true);
                 let name = quoted(&self.bare_name(oid));
                 match self.view.relation(oid).filter(|_| !shown) {
                     Some(relation) => {
@@ -256,16 +257,18 @@ impl Deparser<'_> {
         }
     }
 
-    fn converted_text(&mut self, arg: &Term<'_>, to: &To, ty: SqlType) {
+    fn converted_text(&mut self, arg: &Term<'_>, to: &CastTarget, ty: SqlType) {
         match &arg.kind {
-            Kind::Constant(value, _) if arg.ty.oid == ty.oid => self.constant(value, arg.ty, Label::None),
-            _ => self.enclosed(|this| this.write_in(arg, false, Around::Other)),
+            Kind::Constant(value, _) if arg.ty.oid == ty.oid => {
+                self.constant(value, arg.ty, LiteralCast::None)
+            }
+            _ => self.enclosed(|this| this.write_in(arg, false, ParentKind::Other)),
         }
         self.text.push_str(&format!("::{}", to.ty));
     }
 
     fn case(&mut self, case: &Case<'_>) {
-        self.line("CASE", 0, GOES_ON, 0);
+        self.line("CASE", 0, CONTINUATION_INDENT, 0);
         if let Some(operand) = &case.operand {
             self.text.push(' ');
             self.write(operand, true);
@@ -278,7 +281,7 @@ impl Deparser<'_> {
         }
         self.line("ELSE ", 0, 0, 0);
         self.write(&case.otherwise, true);
-        self.line("END", -GOES_ON, 0, 0);
+        self.line("END", -CONTINUATION_INDENT, 0, 0);
     }
 
     fn subscript(&mut self, subscript: &Subscript) {
@@ -359,11 +362,11 @@ impl Deparser<'_> {
     /// Writes a sort or grouping key so that it cannot be mistaken for a column number or a grouping list.
     pub(super) fn sort_key(&mut self, key: &Term<'_>) {
         match &key.kind {
-            Kind::Constant(value, _) => self.constant(value, key.ty, Label::Always),
+            Kind::Constant(value, _) => self.constant(value, key.ty, LiteralCast::Always),
             Kind::Named(_) => self.write(key, true),
             kind => {
                 let is_call = match kind {
-                    Kind::Call(_) | Kind::Spelled(..) => true,
+                    Kind::Call(_) | Kind::SpecialSyntax(..) => true,
                     Kind::Cast(_, to) => to.by_function,
                     _ => false,
                 };
@@ -476,7 +479,7 @@ impl Deparser<'_> {
                 self.text.push('(');
                 for (n, arg) in args.iter().rev().enumerate() {
                     self.text.push_str(if n > 0 { " AT TIME ZONE " } else { "" });
-                    self.write_in(arg, false, Around::List);
+                    self.write_in(arg, false, ParentKind::List);
                 }
                 self.text.push(')');
             }

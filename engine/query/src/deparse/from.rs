@@ -25,7 +25,7 @@ impl Deparser<'_> {
                 continue;
             }
             self.text.push_str(", ");
-            let text = self.apart(|this| this.put_item(item, &mut next));
+            let text = self.capture_text(|this| this.put_item(item, &mut next));
             self.next_item(&text, false);
         }
     }
@@ -135,7 +135,7 @@ impl Deparser<'_> {
         let source = self.levels.last().map(|level| &level.entries[entry].source);
         match source {
             Some(Source::Relation(oid)) => self.relation_shown(*oid),
-            Some(Source::Common(name)) => quoted(name),
+            Some(Source::Cte(name)) => quoted(name),
             _ => String::new(),
         }
     }
@@ -143,7 +143,7 @@ impl Deparser<'_> {
     pub(super) fn relation_shown(&self, oid: u32) -> String {
         let shown = self.cx.names.object_name(SqlType::REGCLASS, oid).unwrap_or_default();
         let bare = self.bare_name(oid);
-        let is_hidden = self.levels.iter().any(|level| level.common.contains(&bare));
+        let is_hidden = self.levels.iter().any(|level| level.cte_names.contains(&bare));
         match self.view.relation(oid).filter(|_| is_hidden && shown == quoted(&bare)) {
             Some(relation) => {
                 let schema = self.view.namespace_name(relation.name().0).unwrap_or_default();
@@ -158,15 +158,15 @@ impl Deparser<'_> {
         let Some(of) = self.levels.last().map(|level| &level.entries[entry]) else { return };
         let own = match &of.source {
             Source::Relation(oid) => Some(self.bare_name(*oid)),
-            Source::Common(name) => Some(name.clone()),
+            Source::Cte(name) => Some(name.clone()),
             _ => None,
         };
-        if !of.has_alias && !of.shown.listed && own.is_some() && own == of.name {
+        if !of.has_alias && !of.shown.needs_alias_list && own.is_some() && own == of.name {
             return;
         }
         let mut text = format!(" {}", quoted(of.name.as_deref().unwrap_or_default()));
-        if of.shown.listed && !of.shown.now.is_empty() {
-            let columns: Vec<String> = of.shown.now.iter().map(|(name, _)| quoted(name)).collect();
+        if of.shown.needs_alias_list && !of.shown.current.is_empty() {
+            let columns: Vec<String> = of.shown.current.iter().map(|(name, _)| quoted(name)).collect();
             text.push_str(&format!("({})", columns.join(", ")));
         }
         self.text.push_str(&text);
@@ -229,7 +229,7 @@ impl Deparser<'_> {
             Part::Function(function) => *function,
         };
         let term = self.term(function);
-        if matches!(term.kind, Kind::Call(_) | Kind::Spelled(..) | Kind::List(..) | Kind::Word(_)) {
+        if matches!(term.kind, Kind::Call(_) | Kind::SpecialSyntax(..) | Kind::List(..) | Kind::Word(_)) {
             return self.write(&term, true);
         }
         let ty = self.type_shown(term.ty);

@@ -3,11 +3,11 @@
 use super::Deparser;
 
 /// The indentation of a clause relative to the start of its query.
-pub(super) const STEP: i32 = 8;
+pub(super) const CLAUSE_INDENT: i32 = 8;
 /// The extra indentation of a continuation line in a list.
-pub(super) const GOES_ON: i32 = 4;
+pub(super) const CONTINUATION_INDENT: i32 = 4;
 /// Beyond this indentation, each further level is indented less.
-const DEEP: i32 = 40;
+const INDENT_LIMIT: i32 = 40;
 
 impl Deparser<'_> {
     /// Starts a new line with `word`. The indentation changes by `before` ahead of the line and by `after` following it. `plus`
@@ -17,8 +17,8 @@ impl Deparser<'_> {
         self.drop_blanks();
         self.text.push('\n');
         let depth = match self.indent {
-            indent if indent < DEEP => indent.max(0),
-            indent => (DEEP + (indent - DEEP) / (STEP / 2)) % DEEP,
+            indent if indent < INDENT_LIMIT => indent.max(0),
+            indent => (INDENT_LIMIT + (indent - INDENT_LIMIT) / (CLAUSE_INDENT / 2)) % INDENT_LIMIT,
         };
         self.text.extend(std::iter::repeat_n(' ', usize::try_from(depth + plus).unwrap_or(0)));
         self.text.push_str(word);
@@ -27,7 +27,7 @@ impl Deparser<'_> {
 
     /// Starts a clause of the current query on a new line.
     pub(super) fn clause(&mut self, word: &str, plus: i32) {
-        self.line(word, -STEP, STEP, plus);
+        self.line(word, -CLAUSE_INDENT, CLAUSE_INDENT, plus);
     }
 
     pub(super) fn drop_blanks(&mut self) {
@@ -35,7 +35,7 @@ impl Deparser<'_> {
     }
 
     /// Runs `f` and returns the text that it writes, without appending that text to the output.
-    pub(super) fn apart(&mut self, f: impl FnOnce(&mut Self)) -> String {
+    pub(super) fn capture_text(&mut self, f: impl FnOnce(&mut Self)) -> String {
         let outer = std::mem::take(&mut self.text);
         f(self);
         std::mem::replace(&mut self.text, outer)
@@ -48,7 +48,7 @@ impl Deparser<'_> {
         } else {
             let line = self.text.rsplit('\n').next().unwrap_or_default();
             if line.len() + item.len() > self.style.wrap || breaks {
-                self.line("", -STEP, STEP, GOES_ON);
+                self.line("", -CLAUSE_INDENT, CLAUSE_INDENT, CONTINUATION_INDENT);
             }
         }
         self.text.push_str(item);

@@ -33,14 +33,14 @@ mod term;
 
 use std::sync::Arc;
 
-pub(crate) use alone::{Over, constant, expression, key, policy};
-use relations::{Entry, Level};
+pub(crate) use alone::{DeparseScope, constant, expression, index_key, policy};
+use relations::{QueryLevel, RangeEntry};
 use routine::Arguments;
 pub(crate) use routine::body;
-use sextant_catalog::{CatalogView, Relation, RuleInfo, ViewInfo, quoted, stored_expr};
+use sextant_catalog::{CatalogSnapshot, Relation, RuleInfo, ViewInfo, quoted, stored_expr};
 use sextant_values::{SqlResult, SqlType, TypeCatalog};
 
-use crate::bind::{Binder, Notes, rule_variables};
+use crate::bind::{Binder, DeparseNotes, rule_variables};
 use crate::expr::EvalCx;
 
 /// Formatting options for a deparsed definition.
@@ -54,14 +54,14 @@ pub(crate) struct Style {
 
 /// The state for deparsing one definition.
 pub(crate) struct Deparser<'a> {
-    notes: Notes,
-    view: &'a Arc<CatalogView>,
+    notes: DeparseNotes,
+    view: &'a Arc<CatalogSnapshot>,
     cx: &'a EvalCx<'a>,
     style: Style,
     text: String,
     indent: i32,
     /// The name scopes of the enclosing queries, innermost last.
-    levels: Vec<Level>,
+    levels: Vec<QueryLevel>,
     /// Whether column references are qualified with their table names.
     is_qualified: bool,
     /// Whether untyped literals in the next select list keep the type `unknown`.
@@ -75,7 +75,12 @@ pub(crate) struct Deparser<'a> {
 }
 
 impl<'a> Deparser<'a> {
-    fn new(cx: &'a EvalCx<'a>, view: &'a Arc<CatalogView>, notes: Notes, style: Style) -> Deparser<'a> {
+    fn new(
+        cx: &'a EvalCx<'a>,
+        view: &'a Arc<CatalogSnapshot>,
+        notes: DeparseNotes,
+        style: Style,
+    ) -> Deparser<'a> {
         Deparser {
             notes,
             view,
@@ -96,7 +101,7 @@ impl<'a> Deparser<'a> {
 /// Returns the query of a view or materialized view, with a trailing semicolon. Returns `None` for other relations.
 pub(crate) fn view_query(
     cx: &EvalCx<'_>,
-    state: &Arc<CatalogView>,
+    state: &Arc<CatalogSnapshot>,
     relation: &Relation,
     style: Style,
 ) -> SqlResult<Option<String>> {
@@ -122,7 +127,7 @@ pub(crate) fn view_query(
     let notes = binder.notes_of_view(&view, &query)?;
     let columns: Vec<String> = view.columns.iter().filter(|c| !c.dropped).map(|c| c.name.clone()).collect();
     let mut deparser = Deparser::new(cx, state, notes, style);
-    let rows = ["old", "new"].map(|name| Entry::row(name, view.oid, Vec::new()));
+    let rows = ["old", "new"].map(|name| RangeEntry::row(name, view.oid, Vec::new()));
     deparser.query(&query, Some(&columns), rows.into());
     Ok(Some(deparser.text + ";"))
 }
@@ -130,7 +135,7 @@ pub(crate) fn view_query(
 /// Returns the CREATE RULE statement of a rule, with a trailing semicolon.
 pub(crate) fn rule(
     cx: &EvalCx<'_>,
-    state: &Arc<CatalogView>,
+    state: &Arc<CatalogSnapshot>,
     of: &RuleInfo,
     name: &str,
     pretty: bool,
@@ -181,9 +186,9 @@ pub(crate) fn rule(
 }
 
 /// Returns the OLD and NEW rows that a rule's actions can refer to.
-fn rule_rows(rule: &RuleInfo, state: &CatalogView) -> Vec<Entry> {
+fn rule_rows(rule: &RuleInfo, state: &CatalogSnapshot) -> Vec<RangeEntry> {
     // The columns are indexed by number. Dropped columns keep an empty name.
     let mut columns = vec![(String::new(), SqlType::TEXT); rule.known.len()];
     rule.columns(state).into_iter().for_each(|(name, n, ty)| columns[n] = (name, ty));
-    ["old", "new"].map(|name| Entry::row(name, rule.relation, columns.clone())).into()
+    ["old", "new"].map(|name| RangeEntry::row(name, rule.relation, columns.clone())).into()
 }

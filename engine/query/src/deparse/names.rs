@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 
 use super::Deparser;
-use super::relations::{Entry, Level, Source, columns_now};
+use super::relations::{QueryLevel, RangeEntry, Source, columns_now};
 use crate::system;
 
 /// The maximum length of an identifier.
@@ -14,20 +14,20 @@ const NAME_BYTES_MAX: usize = 63;
 
 /// The names to print for the columns of a range table entry.
 #[derive(Debug, Default)]
-pub(super) struct Shown {
+pub(super) struct PrintedColumns {
     /// The names by column position in the definition. Dropped columns are `None`.
     pub(super) columns: Vec<Option<String>>,
     /// The entry's current columns, each with a flag for whether it was added after the definition was created.
-    pub(super) now: Vec<(String, bool)>,
+    pub(super) current: Vec<(String, bool)>,
     /// Whether a column alias list is printed after the entry's name.
-    pub(super) listed: bool,
+    pub(super) needs_alias_list: bool,
     /// The column names in this join's USING clause.
     pub(super) using: Vec<String>,
     /// The column names in the USING clauses of the enclosing joins.
     around: Vec<String>,
 }
 
-impl Shown {
+impl PrintedColumns {
     fn place(&mut self, n: usize) -> &mut Option<String> {
         if self.columns.len() <= n {
             self.columns.resize(n + 1, None);
@@ -48,7 +48,7 @@ fn numbered(name: &str, number: usize) -> String {
 
 impl Deparser<'_> {
     /// Assigns unique names to a query's range table entries and their columns.
-    pub(super) fn give_names(&self, level: &mut Level) {
+    pub(super) fn give_names(&self, level: &mut QueryLevel) {
         let outer =
             self.levels.iter().flat_map(|level| &level.entries).filter_map(|entry| entry.name.clone());
         let mut taken: HashMap<String, usize> = outer.map(|name| (name, 0)).collect();
@@ -64,9 +64,9 @@ impl Deparser<'_> {
             entry.name = Some(name);
         }
         // A merged column that belongs to neither input can only be referenced without a table name.
-        let is_neither = |entry: &Entry| {
+        let is_neither = |entry: &RangeEntry| {
             let merged = entry.join().filter(|_| !entry.has_alias).map_or(0, |join| join.using.len());
-            entry.columns.iter().take(merged).any(|column| column.of.is_none())
+            entry.columns.iter().take(merged).any(|column| column.source_side.is_none())
         };
         level.merged = level.entries.iter().any(is_neither).then(Vec::new);
         for item in level.visible.clone() {
@@ -76,7 +76,7 @@ impl Deparser<'_> {
             match &level.entries[n].source {
                 Source::Join(_) => name_joined(level, n),
                 source => {
-                    let now = self.now(source);
+                    let now = self.current_column_names(source);
                     name_plain(level, n, now);
                 }
             }
@@ -84,7 +84,7 @@ impl Deparser<'_> {
     }
 
     /// Returns the current column names of a relation, or `None` for a source whose columns are fixed by the definition.
-    fn now(&self, source: &Source) -> Option<Vec<Option<String>>> {
+    fn current_column_names(&self, source: &Source) -> Option<Vec<Option<String>>> {
         let Source::Relation(oid) = source else { return None };
         let system = || {
             let found = system::all().find(|system| system.oid == *oid)?;
@@ -95,11 +95,11 @@ impl Deparser<'_> {
 }
 
 /// Returns a name based on `wanted` that no other column of the entry has.
-fn unique(level: &Level, n: usize, wanted: &str) -> String {
+fn unique(level: &QueryLevel, n: usize, wanted: &str) -> String {
     let shown = &level.entries[n].shown;
     let is_taken = |name: &str| {
         shown.columns.iter().flatten().any(|other| other == name)
-            || shown.now.iter().any(|(other, _)| other == name)
+            || shown.current.iter().any(|(other, _)| other == name)
             || shown.around.iter().chain(level.merged.iter().flatten()).any(|other| other == name)
     };
     if !is_taken(wanted) {
@@ -109,10 +109,10 @@ fn unique(level: &Level, n: usize, wanted: &str) -> String {
 }
 
 /// Names the columns merged by USING, starting at the outermost join, and passes the names down to both inputs.
-fn name_merged(level: &mut Level, n: usize, around: &[String]) {
+fn name_merged(level: &mut QueryLevel, n: usize, around: &[String]) {
     let Some(join) = level.entries[n].join() else { return };
     let (sides, using) = (join.sides, join.using.clone());
-    let hand_down = |level: &mut Level, column: usize, name: &String| {
+    let hand_down = |level: &mut QueryLevel, column: usize, name: &String| {
         let places = level.entries[n].columns.get(column).map_or([None; 2], |of| of.sides);
         for (side, place) in sides.iter().zip(places) {
             if let Some(place) = place {
@@ -152,7 +152,7 @@ fn name_merged(level: &mut Level, n: usize, around: &[String]) {
 }
 
 /// Names the columns of an entry that is not a join.
-fn name_plain(level: &mut Level, n: usize, now: Option<Vec<Option<String>>>) {
+fn name_plain(level: &mut QueryLevel, n: usize, now: Option<Vec<Option<String>>>) {
     let entry = &level.entries[n];
     let known: Vec<Option<String>> = entry.columns.iter().map(|column| column.name.clone()).collect();
     let (count, is_relation) = (known.len(), now.is_some());
@@ -176,15 +176,15 @@ fn name_plain(level: &mut Level, n: usize, now: Option<Vec<Option<String>>>) {
         live.push((name, column >= count));
     }
     let entry = &mut level.entries[n];
-    entry.shown.now = live;
-    entry.shown.listed = match entry.source {
+    entry.shown.current = live;
+    entry.shown.needs_alias_list = match entry.source {
         Source::Function => true,
         _ => changed || !is_relation && entry.renamed > 0,
     };
 }
 
 /// Names the columns of a join whose inputs are already named.
-fn name_joined(level: &mut Level, n: usize) {
+fn name_joined(level: &mut QueryLevel, n: usize) {
     let entry = &level.entries[n];
     let Some(join) = entry.join() else { return };
     let (sides, has_alias, merged) = (join.sides, entry.has_alias, entry.shown.using.len());
@@ -214,10 +214,10 @@ fn name_joined(level: &mut Level, n: usize) {
     for (side, entry) in sides.into_iter().enumerate() {
         let below = &level.entries[entry].shown;
         let old = below.columns.iter().enumerate().filter(|(_, name)| name.is_some()).map(|(place, _)| place);
-        let (mut old, all) = (old.collect::<Vec<_>>().into_iter(), below.now.clone());
+        let (mut old, all) = (old.collect::<Vec<_>>().into_iter(), below.current.clone());
         for (name, is_new) in all {
             if is_new {
-                level.entries[n].shown.now = live.clone();
+                level.entries[n].shown.current = live.clone();
                 let own = if has_alias { unique(level, n, &name) } else { name.clone() };
                 changed |= own != name;
                 live.push((own, true));
@@ -230,6 +230,6 @@ fn name_joined(level: &mut Level, n: usize) {
         }
     }
     let shown = &mut level.entries[n].shown;
-    shown.now = live;
-    shown.listed = has_alias && changed;
+    shown.current = live;
+    shown.needs_alias_list = has_alias && changed;
 }

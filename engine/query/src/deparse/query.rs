@@ -8,10 +8,10 @@ use sextant_parser::ast::{
 use sextant_values::SqlType;
 
 use super::Deparser;
-use super::layout::STEP;
-use super::relations::{Entry, Named};
-use super::term::{Asked, Kind, Term};
-use crate::bind::figured_name;
+use super::layout::CLAUSE_INDENT;
+use super::relations::{RangeEntry, ResolvedName};
+use super::term::{Kind, SubLinkKind, Term};
+use crate::bind::implied_column_name;
 
 const UNNAMED: &str = "?column?";
 /// PostgreSQL's alias for the rows of a VALUES list.
@@ -30,7 +30,7 @@ impl Deparser<'_> {
         &mut self,
         query: &Query,
         columns: Option<&[String]>,
-        rows: Vec<Entry>,
+        rows: Vec<RangeEntry>,
     ) -> Vec<String> {
         let outer = (self.indent, std::mem::replace(&mut self.is_qualified, true));
         let from = match &query.body {
@@ -68,7 +68,7 @@ impl Deparser<'_> {
 
     /// Starts a query: writes a leading space and increases the indentation.
     pub(super) fn begin(&mut self) {
-        self.indent += STEP;
+        self.indent += CLAUSE_INDENT;
         self.text.push(' ');
     }
 
@@ -83,10 +83,10 @@ impl Deparser<'_> {
             });
             self.common(table);
             if let Some(level) = self.levels.last_mut() {
-                level.common.push(table.name.clone());
+                level.cte_names.push(table.name.clone());
             }
         }
-        self.line("", -STEP, 0, 0);
+        self.line("", -CLAUSE_INDENT, 0, 0);
     }
 
     fn common(&mut self, table: &CommonTable) {
@@ -181,7 +181,7 @@ impl Deparser<'_> {
         for Target { value, alias } in targets {
             match &value.kind {
                 ExprKind::Star(names) => {
-                    let columns = self.spelled_out(names).into_iter();
+                    let columns = self.expand_star(names).into_iter();
                     outputs.extend(columns.map(|(term, name)| Output { term, name }));
                 }
                 ExprKind::AllFields(row) => {
@@ -193,7 +193,7 @@ impl Deparser<'_> {
                     }));
                 }
                 _ => {
-                    let name = alias.clone().or_else(|| figured_name(value));
+                    let name = alias.clone().or_else(|| implied_column_name(value));
                     let name = name.unwrap_or_else(|| UNNAMED.to_owned());
                     outputs.push(Output { term: self.term(value), name });
                 }
@@ -207,7 +207,7 @@ impl Deparser<'_> {
         let (mut breaks, hides_names) = (false, std::mem::take(&mut self.hides_names));
         for (n, output) in outputs.iter().enumerate() {
             self.text.push_str(if n > 0 { ", " } else { " " });
-            let item = self.apart(|this| {
+            let item = self.capture_text(|this| {
                 this.write_top(&output.term, true);
                 let own = match &output.term.kind {
                     Kind::Named(named) => this.column_name(named),
@@ -245,7 +245,7 @@ impl Deparser<'_> {
     fn grouped<'q>(&self, expr: &'q Expr, outputs: &[Output<'q>]) -> Term<'q> {
         match &expr.kind {
             ExprKind::Column(names) if names.len() == 1 => match self.named(names) {
-                Some(Named::Column(level, ..)) if level + 1 == self.levels.len() => self.term(expr),
+                Some(ResolvedName::Column(level, ..)) if level + 1 == self.levels.len() => self.term(expr),
                 _ => self.sorted(expr, outputs),
             },
             _ => self.sorted(expr, outputs),
@@ -363,7 +363,7 @@ impl Deparser<'_> {
             let level = self.levels.last();
             let named = |name: &String| {
                 let all = level.into_iter().flat_map(|level| &level.entries);
-                let mut found = all.filter(|entry| entry.known.as_ref() == Some(name));
+                let mut found = all.filter(|entry| entry.stored_name.as_ref() == Some(name));
                 found.find_map(|entry| entry.name.clone())
             };
             let tables: Vec<String> = match clause.of.is_empty() {
@@ -390,7 +390,7 @@ impl Deparser<'_> {
         let Some(level) = self.levels.last_mut() else { return };
         let count = rows.first().map_or(0, Vec::len);
         let columns = (1..=count).map(|n| (format!("column{n}"), SqlType::TEXT)).collect();
-        let mut entry = Entry::row(VALUES, 0, columns);
+        let mut entry = RangeEntry::row(VALUES, 0, columns);
         entry.shown.columns = entry.columns.iter().map(|column| column.name.clone()).collect();
         level.entries.push(entry);
         level.visible = vec![level.entries.len() - 1];
@@ -398,7 +398,7 @@ impl Deparser<'_> {
 
     /// Writes a VALUES query. It is wrapped in a SELECT if its columns are renamed.
     fn values_query<'q>(&mut self, rows: &'q [Vec<Expr>], columns: Option<&[String]>) -> Vec<Output<'q>> {
-        let all = self.spelled_out(&[]).into_iter();
+        let all = self.expand_star(&[]).into_iter();
         let outputs: Vec<Output<'q>> = all.map(|(term, name)| Output { term, name }).collect();
         let own = outputs.iter().map(|output| &output.name);
         if columns.is_none_or(|columns| columns.iter().eq(own)) {
@@ -441,7 +441,7 @@ impl Deparser<'_> {
             _ => None,
         };
         let encloses = inner.is_some_and(|inner| !same(inner));
-        let step = if encloses { STEP } else { 0 };
+        let step = if encloses { CLAUSE_INDENT } else { 0 };
         if encloses {
             self.text.push('(');
             self.line("", step, 0, 0);
@@ -455,7 +455,7 @@ impl Deparser<'_> {
         });
         self.text.push_str(if last.all { "ALL " } else { "" });
         let encloses = plain_set(&last.right).is_some();
-        let step = if encloses { STEP } else { 0 };
+        let step = if encloses { CLAUSE_INDENT } else { 0 };
         self.text.push_str(if encloses { "(" } else { "" });
         self.line("", step, 0, 0);
         self.set_operand(&last.right, columns);
@@ -481,13 +481,13 @@ impl Deparser<'_> {
     }
 
     /// Writes a subquery that appears in an expression.
-    pub(super) fn asked(&mut self, asked: &Asked<'_>, query: &Query) {
-        self.text.push_str(if matches!(asked, Asked::Array) { "ARRAY(" } else { "(" });
+    pub(super) fn write_sublink(&mut self, asked: &SubLinkKind<'_>, query: &Query) {
+        self.text.push_str(if matches!(asked, SubLinkKind::Array) { "ARRAY(" } else { "(" });
         let mut closes = "))";
         match asked {
-            Asked::Value | Asked::Array => closes = ")",
-            Asked::Exists => self.text.push_str("EXISTS ("),
-            Asked::Compared(sides, symbol, quantifier) => {
+            SubLinkKind::Value | SubLinkKind::Array => closes = ")",
+            SubLinkKind::Exists => self.text.push_str("EXISTS ("),
+            SubLinkKind::Compared(sides, symbol, quantifier) => {
                 match &sides[..] {
                     [side] => self.write(side, true),
                     sides => self.in_parentheses(true, |this| this.all(sides, ", ", true)),

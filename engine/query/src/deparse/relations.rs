@@ -6,15 +6,15 @@ use sextant_parser::ast::{Alias, FromItem, JoinCondition, JoinKind};
 use sextant_values::SqlType;
 
 use super::Deparser;
-use super::names::Shown;
-use crate::bind::{figured_name, is_system_column, place_of};
+use super::names::PrintedColumns;
+use crate::bind::{from_item_position, implied_column_name, is_system_column};
 use crate::functions::common_type;
 use crate::system;
 
 /// The name scope of one query level.
 #[derive(Debug, Default)]
-pub(super) struct Level {
-    pub(super) entries: Vec<Entry>,
+pub(super) struct QueryLevel {
+    pub(super) entries: Vec<RangeEntry>,
     /// The index of the first FROM entry. The entries before it can be referenced without being in FROM.
     pub(super) first: usize,
     /// The FROM entries that are visible to the clause being written.
@@ -22,29 +22,29 @@ pub(super) struct Level {
     /// The names of merged join columns, if they must be unique across the whole query.
     pub(super) merged: Option<Vec<String>>,
     /// The names of the query's CTEs.
-    pub(super) common: Vec<String>,
+    pub(super) cte_names: Vec<String>,
 }
 
 /// A range table entry.
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(super) struct RangeEntry {
     pub(super) source: Source,
     /// The entry's name in the stored definition, or `None` for a join without an alias.
-    pub(super) known: Option<String>,
+    pub(super) stored_name: Option<String>,
     /// The name to print for the entry.
     pub(super) name: Option<String>,
     pub(super) has_alias: bool,
     /// The number of column aliases in the entry's alias.
     pub(super) renamed: usize,
     pub(super) columns: Vec<Column>,
-    pub(super) shown: Shown,
+    pub(super) shown: PrintedColumns,
 }
 
 #[derive(Debug)]
 pub(super) enum Source {
     Relation(u32),
     /// A CTE.
-    Common(String),
+    Cte(String),
     Query,
     Function,
     Join(Join),
@@ -71,40 +71,40 @@ pub(super) struct Column {
     /// For a join column, its position in the left and right inputs.
     pub(super) sides: [Option<usize>; 2],
     /// For a join column, the input that supplies it, or `None` if it is computed from both.
-    pub(super) of: Option<usize>,
+    pub(super) source_side: Option<usize>,
 }
 
 /// A resolved column or whole-row reference. The first two fields are the query level and the entry index.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) enum Named {
+pub(super) enum ResolvedName {
     Column(usize, usize, usize),
     Row(usize, usize),
     System(usize, usize, String),
 }
 
-impl Entry {
-    pub(super) fn new(source: Source, known: String, alias: Option<&Alias>) -> Entry {
+impl RangeEntry {
+    pub(super) fn new(source: Source, known: String, alias: Option<&Alias>) -> RangeEntry {
         let known = alias.map_or(known, |alias| alias.name.clone());
-        Entry {
+        RangeEntry {
             source,
             name: Some(known.clone()),
-            known: Some(known),
+            stored_name: Some(known),
             has_alias: alias.is_some(),
             renamed: alias.map_or(0, |alias| alias.columns.len()),
             columns: Vec::new(),
-            shown: Shown::default(),
+            shown: PrintedColumns::default(),
         }
     }
 
     /// Creates an entry for a row that can be referenced without being in FROM, such as OLD or NEW.
-    pub(super) fn row(name: &str, relation: u32, columns: Vec<(String, SqlType)>) -> Entry {
+    pub(super) fn row(name: &str, relation: u32, columns: Vec<(String, SqlType)>) -> RangeEntry {
         let columns = columns.into_iter().map(Column::plain).collect();
-        Entry { columns, ..Entry::new(Source::Relation(relation), name.to_owned(), None) }
+        RangeEntry { columns, ..RangeEntry::new(Source::Relation(relation), name.to_owned(), None) }
     }
 
     /// Creates an entry for a table's row that can be referenced without being in FROM.
-    pub(super) fn table_row(name: &str, relation: u32, columns: &[ColumnInfo]) -> Entry {
-        let mut row = Entry::row(name, relation, columns_of(columns));
+    pub(super) fn table_row(name: &str, relation: u32, columns: &[ColumnInfo]) -> RangeEntry {
+        let mut row = RangeEntry::row(name, relation, columns_of(columns));
         for (column, info) in row.columns.iter_mut().zip(columns) {
             column.is_domain = info.domain().is_some();
         }
@@ -126,7 +126,7 @@ impl Entry {
 impl Column {
     fn plain((name, ty): (String, SqlType)) -> Column {
         let name = Some(name).filter(|name| !name.is_empty());
-        Column { name, ty, is_domain: false, sides: [None; 2], of: None }
+        Column { name, ty, is_domain: false, sides: [None; 2], source_side: None }
     }
 }
 
@@ -136,37 +136,37 @@ pub(super) fn columns_of(columns: &[ColumnInfo]) -> Vec<(String, SqlType)> {
     columns.iter().map(|column| (name(column.dropped, &column.name), column.ty)).collect()
 }
 
-impl Level {
+impl QueryLevel {
     /// Resolves a possibly qualified name at this query level.
-    fn find(&self, n: usize, names: &[String]) -> Option<Named> {
+    fn find(&self, n: usize, names: &[String]) -> Option<ResolvedName> {
         let [before @ .., name] = names else { return None };
         let Some(table) = before.last() else {
             let column =
                 self.visible.iter().find_map(|entry| Some((*entry, self.entries[*entry].position(name)?)));
             if let Some((entry, column)) = column {
-                let (entry, column) = self.own(entry, column);
-                return Some(Named::Column(n, entry, column));
+                let (entry, column) = self.underlying_column(entry, column);
+                return Some(ResolvedName::Column(n, entry, column));
             }
-            let row = self.entry(name).map(|entry| Named::Row(n, entry));
-            let system = || self.visible.first().map(|entry| Named::System(n, *entry, name.clone()));
+            let row = self.entry(name).map(|entry| ResolvedName::Row(n, entry));
+            let system = || self.visible.first().map(|entry| ResolvedName::System(n, *entry, name.clone()));
             return row.or_else(|| system().filter(|_| is_system_column(name)));
         };
         if let Some(entry) = self.entry(table) {
             return match self.entries[entry].position(name) {
                 Some(column) => {
-                    let (entry, column) = self.own(entry, column);
-                    Some(Named::Column(n, entry, column))
+                    let (entry, column) = self.underlying_column(entry, column);
+                    Some(ResolvedName::Column(n, entry, column))
                 }
-                None if is_system_column(name) => Some(Named::System(n, entry, name.clone())),
+                None if is_system_column(name) => Some(ResolvedName::System(n, entry, name.clone())),
                 None => None,
             };
         }
         // The qualifier may be the USING alias of a join, which covers its merged columns.
         let merges =
-            |entry: &Entry| entry.join().is_some_and(|join| join.using_alias.as_ref() == Some(table));
+            |entry: &RangeEntry| entry.join().is_some_and(|join| join.using_alias.as_ref() == Some(table));
         let entry = self.entries.iter().position(merges)?;
-        let (entry, column) = self.own(entry, self.entries[entry].position(name)?);
-        Some(Named::Column(n, entry, column))
+        let (entry, column) = self.underlying_column(entry, self.entries[entry].position(name)?);
+        Some(ResolvedName::Column(n, entry, column))
     }
 
     /// Finds an entry by its name in the stored definition.
@@ -174,7 +174,8 @@ impl Level {
         let found = self.visible.iter().find_map(|entry| self.below(*entry, name));
         // The OLD and NEW rows of a rule are not in FROM.
         found.or_else(|| {
-            let is_apart = |entry: &Entry| entry.known.as_deref() == Some(name) && !entry.columns.is_empty();
+            let is_apart =
+                |entry: &RangeEntry| entry.stored_name.as_deref() == Some(name) && !entry.columns.is_empty();
             let apart = self.entries.iter().take(2).position(is_apart)?;
             matches!(name, "old" | "new").then_some(apart)
         })
@@ -182,7 +183,7 @@ impl Level {
 
     fn below(&self, entry: usize, name: &str) -> Option<usize> {
         let of = &self.entries[entry];
-        if of.known.as_deref() == Some(name) {
+        if of.stored_name.as_deref() == Some(name) {
             return Some(entry);
         }
         let join = of.join().filter(|_| !of.has_alias)?;
@@ -190,10 +191,10 @@ impl Level {
     }
 
     /// Follows a column of an unaliased join down to the input column that supplies it.
-    pub(super) fn own(&self, mut entry: usize, mut column: usize) -> (usize, usize) {
+    pub(super) fn underlying_column(&self, mut entry: usize, mut column: usize) -> (usize, usize) {
         while let Some(join) = self.entries[entry].join().filter(|_| !self.entries[entry].has_alias) {
             let of = &self.entries[entry].columns[column];
-            match of.of.and_then(|side| Some((join.sides[side], of.sides[side]?))) {
+            match of.source_side.and_then(|side| Some((join.sides[side], of.sides[side]?))) {
                 Some(below) => (entry, column) = below,
                 None => break,
             }
@@ -210,7 +211,7 @@ impl Level {
         let columns = entries.into_iter().flat_map(|entry| {
             let of = self.entries[entry].columns.iter().enumerate();
             of.filter_map(move |(n, column)| {
-                let (own, n) = self.own(entry, n);
+                let (own, n) = self.underlying_column(entry, n);
                 Some((own, n, column.name.clone()?))
             })
         });
@@ -220,8 +221,8 @@ impl Level {
 
 impl Deparser<'_> {
     /// Opens a query level for these FROM items. `rows` are extra entries that the query can refer to.
-    pub(super) fn open(&mut self, from: &[FromItem], rows: Vec<Entry>) {
-        let mut level = Level { first: rows.len(), entries: rows, ..Level::default() };
+    pub(super) fn open(&mut self, from: &[FromItem], rows: Vec<RangeEntry>) {
+        let mut level = QueryLevel { first: rows.len(), entries: rows, ..QueryLevel::default() };
         let items = from.iter().map(|item| self.enter(item, &mut level)).collect();
         level.visible = items;
         self.give_names(&mut level);
@@ -229,7 +230,7 @@ impl Deparser<'_> {
     }
 
     /// Resolves a name from the stored definition, searching from the innermost query level outward.
-    pub(super) fn named(&self, names: &[String]) -> Option<Named> {
+    pub(super) fn named(&self, names: &[String]) -> Option<ResolvedName> {
         self.levels.iter().enumerate().rev().find_map(|(n, level)| level.find(n, names))
     }
 
@@ -240,53 +241,55 @@ impl Deparser<'_> {
         known.or_else(system).unwrap_or_default()
     }
 
-    fn enter(&self, item: &FromItem, level: &mut Level) -> usize {
+    fn enter(&self, item: &FromItem, level: &mut QueryLevel) -> usize {
         let entry = match item {
             FromItem::Join { kind, left, right, condition, alias, .. } => {
                 let sides = [self.enter(left, level), self.enter(right, level)];
                 joined(level, sides, *kind, condition, alias.as_ref())
             }
             item => {
-                let given = self.notes.columns.get(&place_of(item).0).cloned().unwrap_or_default();
-                Entry { columns: given.into_iter().map(Column::plain).collect(), ..self.read(item) }
+                let given = self.notes.columns.get(&from_item_position(item).0).cloned().unwrap_or_default();
+                RangeEntry { columns: given.into_iter().map(Column::plain).collect(), ..self.read(item) }
             }
         };
         level.entries.push(entry);
         level.entries.len() - 1
     }
 
-    fn read(&self, item: &FromItem) -> Entry {
+    fn read(&self, item: &FromItem) -> RangeEntry {
         match item {
             FromItem::Table { relation, alias, .. } => {
                 let (name, alias) = (relation.name.name().to_owned(), alias.as_ref());
                 match self.notes.relations.get(&relation.name.at.0) {
                     Some(oid) => {
-                        let mut entry = Entry::new(Source::Relation(*oid), name, alias);
+                        let mut entry = RangeEntry::new(Source::Relation(*oid), name, alias);
                         if alias.is_none() {
                             entry.name = Some(self.bare_name(*oid));
                         }
                         entry
                     }
-                    None => Entry::new(Source::Common(name.clone()), name, alias),
+                    None => RangeEntry::new(Source::Cte(name.clone()), name, alias),
                 }
             }
             FromItem::Function { functions, alias, .. } => {
-                let name = functions.first().and_then(|(function, _)| figured_name(function));
-                Entry::new(Source::Function, name.unwrap_or_default(), alias.as_ref())
+                let name = functions.first().and_then(|(function, _)| implied_column_name(function));
+                RangeEntry::new(Source::Function, name.unwrap_or_default(), alias.as_ref())
             }
-            FromItem::Query { alias, .. } => Entry::new(Source::Query, String::new(), alias.as_ref()),
-            FromItem::Join { .. } | FromItem::XmlTable(_) => Entry::new(Source::Query, String::new(), None),
+            FromItem::Query { alias, .. } => RangeEntry::new(Source::Query, String::new(), alias.as_ref()),
+            FromItem::Join { .. } | FromItem::XmlTable(_) => {
+                RangeEntry::new(Source::Query, String::new(), None)
+            }
         }
     }
 }
 
 fn joined(
-    level: &Level,
+    level: &QueryLevel,
     sides: [usize; 2],
     kind: JoinKind,
     condition: &JoinCondition,
     alias: Option<&Alias>,
-) -> Entry {
+) -> RangeEntry {
     let [left, right] = sides.map(|side| &level.entries[side].columns);
     let has = |side: &[Column], name: &String| side.iter().position(|one| one.name.as_ref() == Some(name));
     let (using, using_alias): (Vec<String>, _) = match condition {
@@ -311,7 +314,13 @@ fn joined(
             JoinKind::Left if is_left => Some(0),
             _ => None,
         };
-        columns.push(Column { name: Some(name.clone()), ty, is_domain: false, sides: places, of });
+        columns.push(Column {
+            name: Some(name.clone()),
+            ty,
+            is_domain: false,
+            sides: places,
+            source_side: of,
+        });
     }
     let merged = columns.len();
     for (side, own) in [left, right].into_iter().enumerate() {
@@ -321,20 +330,20 @@ fn joined(
             }
             let mut places = [None; 2];
             places[side] = Some(n);
-            columns.push(Column { sides: places, of: Some(side), ..column.clone() });
+            columns.push(Column { sides: places, source_side: Some(side), ..column.clone() });
         }
     }
     let given = alias.map_or(&[][..], |alias| &alias.columns);
     columns.iter_mut().zip(given).for_each(|(column, name)| column.name = Some(name.clone()));
     let name = alias.map(|alias| alias.name.clone());
-    Entry {
+    RangeEntry {
         source: Source::Join(Join { sides, using, using_alias }),
         name: name.clone(),
-        known: name,
+        stored_name: name,
         has_alias: alias.is_some(),
         renamed: given.len(),
         columns,
-        shown: Shown::default(),
+        shown: PrintedColumns::default(),
     }
 }
 

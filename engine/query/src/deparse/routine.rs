@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Body, CatalogView, RoutineInfo, quoted, stored_expr};
+use sextant_catalog::{CatalogSnapshot, RoutineBody, RoutineInfo, quoted, stored_expr};
 use sextant_parser::ast::{QueryBody, Statement};
 use sextant_parser::plpgsql::Conflict;
 use sextant_values::SqlResult;
@@ -54,10 +54,10 @@ impl Deparser<'_> {
 /// Returns a function's `RETURN` or `BEGIN ATOMIC` body, or `None` if the body is stored as a string.
 pub(crate) fn body(
     cx: &EvalCx<'_>,
-    state: &Arc<CatalogView>,
+    state: &Arc<CatalogSnapshot>,
     routine: &RoutineInfo,
 ) -> SqlResult<Option<String>> {
-    let Body::Statements(texts, is_return) = &routine.body else { return Ok(None) };
+    let RoutineBody::Statements(texts, is_return) = &routine.body else { return Ok(None) };
     let variables = Arguments::of(routine).variables(routine);
     let mut text = String::new();
     for one in texts {

@@ -9,8 +9,8 @@ use sextant_values::functions::resolve::{Callable, resolve};
 use sextant_values::{Bits, Datum, SqlType, TypeCatalog, oids};
 
 use super::Deparser;
-use super::relations::Named;
-use crate::bind::Declared;
+use super::relations::ResolvedName;
+use crate::bind::ResolvedType;
 use crate::functions::common_type;
 
 /// An analyzed expression and its type.
@@ -23,14 +23,14 @@ pub(super) struct Term<'q> {
 #[derive(Debug, Clone)]
 pub(super) enum Kind<'q> {
     /// A column or whole-row reference.
-    Named(Named),
+    Named(ResolvedName),
     /// A constant. The flag is true while it is an untyped literal that can still take another type.
     Constant(Datum, bool),
     /// Text that is printed verbatim, such as `CURRENT_DATE`, `$1` or `DEFAULT`.
     Word(String),
     Call(Box<Call<'q>>),
     /// A function call with special SQL syntax, such as `EXTRACT(... FROM ...)`.
-    Spelled(Spelling, Vec<Term<'q>>),
+    SpecialSyntax(Spelling, Vec<Term<'q>>),
     /// A keyword with an argument list, such as COALESCE or GREATEST.
     List(&'static str, Vec<Term<'q>>),
     Operator(String, Vec<Term<'q>>),
@@ -42,7 +42,7 @@ pub(super) enum Kind<'q> {
     /// An `IS` test, with the keywords that follow `IS`.
     Is(Box<Term<'q>>, &'static str),
     Distinct(Box<(Term<'q>, Term<'q>)>),
-    Cast(Box<Term<'q>>, To),
+    Cast(Box<Term<'q>>, CastTarget),
     Collate(Box<Term<'q>>, String),
     Case(Box<Case<'q>>),
     Array(Vec<Term<'q>>),
@@ -51,12 +51,12 @@ pub(super) enum Kind<'q> {
     Rows(String, Vec<Term<'q>>, Vec<Term<'q>>),
     Subscript(Box<Term<'q>>, &'q [Subscript]),
     Field(Box<Term<'q>>, String),
-    Query(Asked<'q>, &'q Query),
+    Query(SubLinkKind<'q>, &'q Query),
 }
 
 /// The target of a cast.
 #[derive(Debug, Clone)]
-pub(super) struct To {
+pub(super) struct CastTarget {
     pub(super) ty: String,
     /// Whether the cast is implicit.
     pub(super) implicit: bool,
@@ -82,7 +82,7 @@ pub(super) struct Call<'q> {
 
 /// How an expression uses a subquery.
 #[derive(Debug, Clone)]
-pub(super) enum Asked<'q> {
+pub(super) enum SubLinkKind<'q> {
     Value,
     Array,
     Exists,
@@ -92,9 +92,9 @@ pub(super) enum Asked<'q> {
 }
 
 /// A built-in operator as a candidate for resolution, in which an untyped literal takes the type of the other operand.
-struct Sided(&'static operators::Operator);
+struct OperatorCandidate(&'static operators::Operator);
 
-impl Callable for Sided {
+impl Callable for OperatorCandidate {
     fn arg(&self, n: usize) -> Option<SqlType> {
         self.0.arg(n)
     }
@@ -122,7 +122,7 @@ impl<'q> Term<'q> {
     }
 
     /// Returns the type used for operator and function resolution, which is `unknown` for an untyped literal.
-    pub(super) fn given(&self) -> SqlType {
+    pub(super) fn resolution_type(&self) -> SqlType {
         if matches!(self.kind, Kind::Constant(_, true)) { SqlType::UNKNOWN } else { self.ty }
     }
 
@@ -180,14 +180,14 @@ impl Deparser<'_> {
                 Term::new(Kind::List("GROUPING", args.iter().map(|arg| self.term(arg)).collect()), known)
             }
             ExprKind::NullIf(left, right) => {
-                let sides = self.sides("=", vec![self.term(left), self.term(right)]);
+                let sides = self.coerce_operands("=", vec![self.term(left), self.term(right)]);
                 Term::new(Kind::List("NULLIF", sides), known)
             }
             ExprKind::Row { fields, .. } => Term::new(Kind::Row(self.fields(fields)), known),
             ExprKind::Array(items) => {
                 let items: Vec<Term<'q>> = items.iter().map(|item| self.term(item)).collect();
                 // The array operand of ANY has no recorded type, so derive it from the elements.
-                let by_items = || self.together(&items).and_then(SqlType::array).unwrap_or(known);
+                let by_items = || self.common_type_of(&items).and_then(SqlType::array).unwrap_or(known);
                 let known = if known.is_array() { known } else { by_items() };
                 let of = known.element();
                 let items = items.into_iter().map(|item| match of.filter(|_| !item.ty.is_array()) {
@@ -196,9 +196,9 @@ impl Deparser<'_> {
                 });
                 Term::new(Kind::Array(items.collect()), known)
             }
-            ExprKind::ArrayQuery(query) => Term::new(Kind::Query(Asked::Array, query), known),
-            ExprKind::Exists(query) => Term::condition(Kind::Query(Asked::Exists, query)),
-            ExprKind::Subquery(query) => Term::new(Kind::Query(Asked::Value, query), known),
+            ExprKind::ArrayQuery(query) => Term::new(Kind::Query(SubLinkKind::Array, query), known),
+            ExprKind::Exists(query) => Term::condition(Kind::Query(SubLinkKind::Exists, query)),
+            ExprKind::Subquery(query) => Term::new(Kind::Query(SubLinkKind::Value, query), known),
             ExprKind::Subscript { arg, subscripts } => {
                 Term::new(Kind::Subscript(Box::new(self.term(arg)), subscripts), known)
             }
@@ -214,7 +214,7 @@ impl Deparser<'_> {
                 let whens = whens.iter().map(|(when, then)| {
                     let when = match &operand {
                         Some(operand) => {
-                            let mut sides = self.sides("=", vec![operand.clone(), self.term(when)]);
+                            let mut sides = self.coerce_operands("=", vec![operand.clone(), self.term(when)]);
                             sides.swap_remove(1)
                         }
                         None => self.term(when),
@@ -226,7 +226,7 @@ impl Deparser<'_> {
                 let otherwise = otherwise.as_ref().map_or_else(null, |value| result(value));
                 Term::new(Kind::Case(Box::new(Case { operand, whens, otherwise })), known)
             }
-            _ => self.tested(expr, known),
+            _ => self.condition_term(expr, known),
         }
     }
 
@@ -270,13 +270,13 @@ impl Deparser<'_> {
                 terms.push(self.term(field));
                 continue;
             };
-            terms.extend(self.spelled_out(names).into_iter().map(|(term, _)| term));
+            terms.extend(self.expand_star(names).into_iter().map(|(term, _)| term));
         }
         terms
     }
 
     /// Expands `*` or `t.*` into column references, each with its name in the stored definition.
-    pub(super) fn spelled_out<'q>(&self, names: &[String]) -> Vec<(Term<'q>, String)> {
+    pub(super) fn expand_star<'q>(&self, names: &[String]) -> Vec<(Term<'q>, String)> {
         let table = names.last().map(String::as_str);
         let found = self.levels.iter().enumerate().rev();
         let found = found.filter(|(n, _)| table.is_some() || n + 1 == self.levels.len());
@@ -284,7 +284,7 @@ impl Deparser<'_> {
         let (level, columns) = found.unwrap_or_default();
         let column = |(entry, column, name): (usize, usize, String)| {
             let ty = self.levels[level].entries[entry].columns[column].ty;
-            (Term::new(Kind::Named(Named::Column(level, entry, column)), ty), name)
+            (Term::new(Kind::Named(ResolvedName::Column(level, entry, column)), ty), name)
         };
         columns.into_iter().map(column).collect()
     }
@@ -293,7 +293,7 @@ impl Deparser<'_> {
     /// type.
     fn cast<'q>(&self, arg: &'q Expr, name: &TypeName, known: SqlType) -> Term<'q> {
         let declared = self.notes.declared.get(&name.name.at.0).cloned();
-        let declared = declared.unwrap_or(Declared { ty: known, user: None });
+        let declared = declared.unwrap_or(ResolvedType { ty: known, user: None });
         let to = declared.ty;
         let is_domain = declared.user.as_ref().is_some_and(|of| of.domain().is_some());
         let mut term = self.term(arg);
@@ -316,13 +316,13 @@ impl Deparser<'_> {
         }
         let by_function = has_function(term.ty, to) || term.ty.oid == to.oid;
         let to_text = self.declared_shown(&declared);
-        Term::new(Kind::Cast(Box::new(term), To { ty: to_text, implicit: false, by_function }), to)
+        Term::new(Kind::Cast(Box::new(term), CastTarget { ty: to_text, implicit: false, by_function }), to)
     }
 
     /// Whether `term` is a column whose type is a domain.
     fn is_of_domain_type(&self, term: &Term<'_>) -> bool {
         match term.kind {
-            Kind::Named(Named::Column(level, entry, column)) => {
+            Kind::Named(ResolvedName::Column(level, entry, column)) => {
                 self.levels[level].entries[entry].columns[column].is_domain
             }
             _ => false,
@@ -348,7 +348,7 @@ impl Deparser<'_> {
         }
         let by_function = !is_own && has_function(term.ty, to);
         let to_text = self.type_shown(to.plain());
-        Term::new(Kind::Cast(Box::new(term), To { ty: to_text, implicit: true, by_function }), to)
+        Term::new(Kind::Cast(Box::new(term), CastTarget { ty: to_text, implicit: true, by_function }), to)
     }
 
     fn infix<'q>(&self, first: &'q Expr, rest: &'q [Operation]) -> Term<'q> {
@@ -361,7 +361,7 @@ impl Deparser<'_> {
                     self.rows(&op.symbol, fields.clone(), others)
                 }
                 (Kind::Row(fields), ExprKind::Subquery(query)) => {
-                    let asked = Asked::Compared(fields.clone(), op.symbol.to_string(), None);
+                    let asked = SubLinkKind::Compared(fields.clone(), op.symbol.to_string(), None);
                     Term::condition(Kind::Query(asked, query))
                 }
                 _ => self.operator(op, vec![left, self.term(right)], ty),
@@ -382,7 +382,7 @@ impl Deparser<'_> {
 
     /// Builds the comparison `left symbol right`.
     pub(super) fn compared<'q>(&self, symbol: &str, left: Term<'q>, right: Term<'q>) -> Term<'q> {
-        Term::condition(Kind::Operator(symbol.to_owned(), self.sides(symbol, vec![left, right])))
+        Term::condition(Kind::Operator(symbol.to_owned(), self.coerce_operands(symbol, vec![left, right])))
     }
 
     fn operator<'q>(&self, op: &Operator, sides: Vec<Term<'q>>, ty: SqlType) -> Term<'q> {
@@ -391,7 +391,10 @@ impl Deparser<'_> {
             one.operator().is_some() && one.inputs().map(|input| input.of.ty.oid).eq(given.iter().copied())
         });
         let Some(made) = made.filter(|_| operators::exact(&op.symbol, &types(&sides)).is_none()) else {
-            return Term::new(Kind::Operator(op.symbol.to_string(), self.sides(&op.symbol, sides)), ty);
+            return Term::new(
+                Kind::Operator(op.symbol.to_string(), self.coerce_operands(&op.symbol, sides)),
+                ty,
+            );
         };
         let shown = self.cx.names.object_name(SqlType::REGOPERATOR, made.oid).unwrap_or_default();
         let shown = shown.split('(').next().unwrap_or_default();
@@ -400,9 +403,9 @@ impl Deparser<'_> {
     }
 
     /// Coerces the operands to the parameter types of the built-in operator that they resolve to.
-    pub(super) fn sides<'q>(&self, symbol: &str, sides: Vec<Term<'q>>) -> Vec<Term<'q>> {
+    pub(super) fn coerce_operands<'q>(&self, symbol: &str, sides: Vec<Term<'q>>) -> Vec<Term<'q>> {
         let known = operators::all().iter().filter(|operator| operator.symbol == symbol);
-        let known: Vec<Sided> = known.map(Sided).collect();
+        let known: Vec<OperatorCandidate> = known.map(OperatorCandidate).collect();
         match resolve(&known, &types(&sides)) {
             Ok(chosen) => {
                 let pairs = sides.into_iter().zip(chosen.types);
@@ -413,11 +416,11 @@ impl Deparser<'_> {
     }
 
     /// Returns the common type of several terms.
-    pub(super) fn together(&self, terms: &[Term<'_>]) -> Option<SqlType> {
+    pub(super) fn common_type_of(&self, terms: &[Term<'_>]) -> Option<SqlType> {
         common_type(&types(terms)).map(SqlType::plain)
     }
 }
 
 pub(super) fn types(terms: &[Term<'_>]) -> Vec<SqlType> {
-    terms.iter().map(Term::given).collect()
+    terms.iter().map(Term::resolution_type).collect()
 }

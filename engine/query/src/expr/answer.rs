@@ -12,7 +12,7 @@ const OVERHEAD: usize = size_of::<Datum>();
 
 /// The result of an uncorrelated subquery.
 #[derive(Debug)]
-pub enum Answer {
+pub enum SubqueryResult {
     Value(Datum),
     List(Box<ValueList>),
     /// The subquery failed. The error is raised only if the result is used, because a CASE may guard against it.
@@ -23,11 +23,11 @@ pub enum Answer {
 pub struct ListBuilder {
     keys: SetBuilder,
     has_null: bool,
-    few: Few,
+    few: RetainedValues,
 }
 
 /// The distinct values as datums, retained only while there are few of them.
-struct Few {
+struct RetainedValues {
     values: Option<Vec<Datum>>,
     budget: Budget,
 }
@@ -37,11 +37,11 @@ struct Few {
 pub struct ValueList {
     keys: KeySet,
     has_null: bool,
-    few: Option<Vec<Datum>>,
+    retained_values: Option<Vec<Datum>>,
     _budget: Budget,
 }
 
-impl Few {
+impl RetainedValues {
     fn add(&mut self, value: &Datum, bytes: usize) {
         let Some(values) = &mut self.values else { return };
         self.budget.take(bytes + OVERHEAD);
@@ -59,7 +59,7 @@ impl Few {
 
 impl ListBuilder {
     pub fn new(budget: Budget) -> ListBuilder {
-        let few = Few { values: Some(Vec::new()), budget: budget.part(FEW_PART) };
+        let few = RetainedValues { values: Some(Vec::new()), budget: budget.part(FEW_PART) };
         ListBuilder { keys: SetBuilder::new(budget), has_null: false, few }
     }
 
@@ -82,11 +82,11 @@ impl ListBuilder {
 
     /// Finishes the set after the last value was added.
     pub async fn finish(self) -> SqlResult<ValueList> {
-        let Few { values, budget } = self.few;
+        let RetainedValues { values, budget } = self.few;
         Ok(ValueList {
             keys: self.keys.finish().await?,
             has_null: self.has_null,
-            few: values,
+            retained_values: values,
             _budget: budget,
         })
     }
@@ -94,8 +94,8 @@ impl ListBuilder {
 
 impl ValueList {
     /// Returns the distinct non-NULL values, or `None` if there were too many to retain.
-    pub fn few(&self) -> Option<&[Datum]> {
-        self.few.as_deref()
+    pub fn retained_values(&self) -> Option<&[Datum]> {
+        self.retained_values.as_deref()
     }
 
     /// Whether the set contains `value`. Returns `None` if a NULL makes the result unknown.

@@ -11,7 +11,7 @@ pub struct DomainRules {
     pub schema: String,
     pub name: String,
     /// The domain's name as printed in error messages.
-    pub shown: String,
+    pub display_name: String,
     pub not_null: bool,
     /// Whether the value is an array of the domain, so that each element is checked.
     pub(crate) of_elements: bool,
@@ -27,24 +27,25 @@ impl DomainRules {
 
     /// Checks a value against the constraints, failing with 23502 (NOT NULL) or 23514 (CHECK). A CHECK that evaluates to NULL
     /// passes.
-    pub fn ask(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {
+    pub fn check(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {
         match value {
             Datum::Array(array) if self.of_elements => {
-                array.items.iter().try_for_each(|item| self.ask_one(item, cx))
+                array.items.iter().try_for_each(|item| self.check_one(item, cx))
             }
             _ if self.of_elements => Ok(()),
-            value => self.ask_one(value, cx),
+            value => self.check_one(value, cx),
         }
     }
 
-    fn ask_one(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {
+    fn check_one(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {
         if self.not_null && value.is_null() {
-            let message = format!("domain {} does not allow null values", self.shown);
+            let message = format!("domain {} does not allow null values", self.display_name);
             return Err(self.of_domain(SqlError::new(sqlstate::NOT_NULL_VIOLATION, message)));
         }
         for (name, condition) in &self.checks {
             if matches!(*condition.eval(std::slice::from_ref(value), cx)?, Datum::Bool(false)) {
-                let message = format!("value for domain {} violates check constraint \"{name}\"", self.shown);
+                let message =
+                    format!("value for domain {} violates check constraint \"{name}\"", self.display_name);
                 let error = SqlError::new(sqlstate::CHECK_VIOLATION, message);
                 return Err(self.of_domain(error).constraint(name.clone()));
             }

@@ -9,27 +9,27 @@ use sextant_catalog::{SequenceInfo, TableInfo};
 use sextant_pages::btree::Tree;
 use sextant_values::{Datum, SqlError, SqlResult};
 
-use super::{EvalCx, Wanted};
-use crate::expr::Wish;
+use super::{EvalCx, PendingCall};
+use crate::expr::LargeObjectOp;
 
 /// The memoized results of the current row's volatile calls. It is allocated on first use, because most rows make no such call.
 #[derive(Debug, Default)]
-pub struct Drawn(Option<Box<All>>);
+pub struct VolatileMemo(Option<Box<All>>);
 
 #[derive(Debug, Default)]
 struct All {
-    sequences: Given<Call, i64>,
-    routines: Given<Called, Datum>,
+    sequences: CallResults<Call, i64>,
+    routines: CallResults<MemoKey, Datum>,
     /// The results of volatile built-in functions, by function name.
-    changing: Given<&'static str, Datum>,
+    changing: CallResults<&'static str, Datum>,
 }
 
 /// The memo key of a routine call: the routine's OID and its encoded arguments.
-pub(crate) type Called = (u32, Vec<u8>);
+pub(crate) type MemoKey = (u32, Vec<u8>);
 
 /// The results of calls, in call order.
 #[derive(Debug)]
-struct Given<Call, Value> {
+struct CallResults<Call, Value> {
     /// The results used by the current evaluation attempt.
     taken: Vec<(Call, Value)>,
     /// The results from earlier attempts that the current attempt has not yet used.
@@ -50,13 +50,13 @@ enum Call {
     Writer(u32, i64),
 }
 
-impl<Call, Value> Default for Given<Call, Value> {
-    fn default() -> Given<Call, Value> {
-        Given { taken: Vec::new(), before: Vec::new() }
+impl<Call, Value> Default for CallResults<Call, Value> {
+    fn default() -> CallResults<Call, Value> {
+        CallResults { taken: Vec::new(), before: Vec::new() }
     }
 }
 
-impl<Call: PartialEq, Value: Clone> Given<Call, Value> {
+impl<Call: PartialEq, Value: Clone> CallResults<Call, Value> {
     fn clear(&mut self) {
         self.taken.clear();
         self.before.clear();
@@ -77,7 +77,7 @@ impl<Call: PartialEq, Value: Clone> Given<Call, Value> {
     }
 }
 
-impl Drawn {
+impl VolatileMemo {
     fn all(&mut self) -> &mut All {
         self.0.get_or_insert_default()
     }
@@ -92,7 +92,7 @@ impl Drawn {
     }
 
     /// Prepares to evaluate the row again, making the memoized results available for replay.
-    pub fn repeat(&mut self) {
+    pub fn prepare_retry(&mut self) {
         if let Some(all) = &mut self.0 {
             all.sequences.repeat();
             all.routines.repeat();
@@ -101,54 +101,54 @@ impl Drawn {
     }
 
     /// Records that the executor completed a pending `setval`.
-    pub fn was_set(&mut self, sequence: u32, value: i64) {
+    pub fn record_setval(&mut self, sequence: u32, value: i64) {
         self.all().sequences.before.push((Call::Set(sequence), value));
     }
 
     /// Records that the executor completed a pending `pg_sleep`.
-    pub fn slept(&mut self) {
+    pub fn record_sleep(&mut self) {
         self.all().sequences.before.push((Call::Sleep, 0));
     }
 
     /// Records the result of a pending relation size lookup.
-    pub fn was_measured(&mut self, what: u32, bytes: u64) {
+    pub fn record_relation_size(&mut self, what: u32, bytes: u64) {
         self.all().sequences.before.push((Call::Size(what), bytes as i64));
     }
 
     /// Records the result of a pending database size lookup.
-    pub fn was_measured_whole(&mut self, database: u32, bytes: u64) {
+    pub fn record_database_size(&mut self, database: u32, bytes: u64) {
         self.all().sequences.before.push((Call::DatabaseSize(database), bytes as i64));
     }
 
     /// Records the transaction ID that the executor assigned.
-    pub fn got_id(&mut self, id: u64) {
+    pub fn record_transaction_id(&mut self, id: u64) {
         self.all().sequences.before.push((Call::Id, id as i64));
     }
 
     /// Records the transaction ID under which rows are currently written.
-    pub fn got_write_id(&mut self, id: u64) {
+    pub fn record_write_id(&mut self, id: u64) {
         self.all().sequences.before.push((Call::WriteId, id as i64));
     }
 
     /// Records the transaction and command that wrote a row.
-    pub fn got_writer(&mut self, (table, row): (u32, i64), (id, command): (u64, u32)) {
+    pub fn record_row_writer(&mut self, (table, row): (u32, i64), (id, command): (u64, u32)) {
         let packed = i64::from(id as u32) << 32 | i64::from(command);
         self.all().sequences.before.push((Call::Writer(table, row), packed));
     }
 
     /// Records the result of a pending routine call.
-    pub fn was_called(&mut self, call: Called, value: Datum) {
+    pub fn record_call_result(&mut self, call: MemoKey, value: Datum) {
         self.all().routines.before.push((call, value));
     }
 
     /// Returns the memoized result of a routine call, if an earlier attempt for this row made it.
-    pub(crate) fn called_before(&mut self, call: &Called) -> Option<Datum> {
+    pub(crate) fn replay_call(&mut self, call: &MemoKey) -> Option<Datum> {
         self.0.as_mut()?.routines.again(call)
     }
 }
 
 /// Checks that the sequence may be changed. A read-only transaction may change only temporary sequences.
-fn may_move(cx: &EvalCx<'_>, sequence: &SequenceInfo, function: &str) -> SqlResult<()> {
+fn check_sequence_writable(cx: &EvalCx<'_>, sequence: &SequenceInfo, function: &str) -> SqlResult<()> {
     match cx.ctx.session().read_only && !sextant_catalog::is_temporary(&*cx.view()?, sequence.oid) {
         true => cx.ctx.refuse_if_read_only(function),
         false => Ok(()),
@@ -157,35 +157,35 @@ fn may_move(cx: &EvalCx<'_>, sequence: &SequenceInfo, function: &str) -> SqlResu
 
 /// Implements `nextval`.
 pub(crate) fn next_value(cx: &EvalCx<'_>, sequence: &Arc<SequenceInfo>) -> SqlResult<i64> {
-    may_move(cx, sequence, "nextval()")?;
-    let mut drawn = cx.drawn.borrow_mut();
+    check_sequence_writable(cx, sequence, "nextval()")?;
+    let mut drawn = cx.volatile_memo.borrow_mut();
     let call = Call::Next(sequence.oid);
     if let Some(value) = drawn.all().sequences.again(&call) {
         return Ok(value);
     }
     match cx.db()?.catalog.sequences.take(sequence) {
         Some((value, logged)) => {
-            cx.ctx.remember_value(sequence.oid, value, logged);
+            cx.ctx.record_nextval(sequence.oid, value, logged);
             drawn.all().sequences.taken.push((call, value));
             Ok(value)
         }
-        None => wait(cx, Wanted::Values(sequence.clone())),
+        None => wait(cx, PendingCall::ReserveSequenceValues(sequence.clone())),
     }
 }
 
 /// Evaluates a volatile function such as `random()` once per call and row, and replays the value on retries. Otherwise a routine
 /// that takes the value as an argument would never find its memoized result.
-pub(crate) fn once(
+pub(crate) fn memoize_volatile(
     cx: &EvalCx<'_>,
     function: &'static str,
     draw: impl FnOnce() -> SqlResult<Datum>,
 ) -> SqlResult<Datum> {
-    let known = cx.drawn.borrow_mut().all().changing.again(&function);
+    let known = cx.volatile_memo.borrow_mut().all().changing.again(&function);
     if let Some(value) = known {
         return Ok(value);
     }
     let value = draw()?;
-    cx.drawn.borrow_mut().all().changing.taken.push((function, value.clone()));
+    cx.volatile_memo.borrow_mut().all().changing.taken.push((function, value.clone()));
     Ok(value)
 }
 
@@ -196,125 +196,125 @@ pub(crate) fn set_value(
     value: i64,
     is_called: bool,
 ) -> SqlResult<i64> {
-    may_move(cx, sequence, "setval()")?;
-    if let Some(value) = cx.drawn.borrow_mut().all().sequences.again(&Call::Set(sequence.oid)) {
+    check_sequence_writable(cx, sequence, "setval()")?;
+    if let Some(value) = cx.volatile_memo.borrow_mut().all().sequences.again(&Call::Set(sequence.oid)) {
         if is_called {
-            cx.ctx.set_value(sequence.oid, value);
+            cx.ctx.record_setval(sequence.oid, value);
         }
         return Ok(value);
     }
-    wait(cx, Wanted::Set(sequence.clone(), value, is_called))
+    wait(cx, PendingCall::SetVal(sequence.clone(), value, is_called))
 }
 
 /// Returns a sequence's `last_value` and `is_called`. The value is the last one returned, or else the first one to be returned.
-pub fn position(cx: &EvalCx<'_>, sequence: &Arc<SequenceInfo>) -> SqlResult<(i64, bool)> {
+pub fn sequence_position(cx: &EvalCx<'_>, sequence: &Arc<SequenceInfo>) -> SqlResult<(i64, bool)> {
     match cx.db()?.catalog.sequences.position(sequence) {
-        Some(position) => Ok(position),
-        None => wait(cx, Wanted::Position(sequence.clone())),
+        Some(sequence_position) => Ok(sequence_position),
+        None => wait(cx, PendingCall::SequencePosition(sequence.clone())),
     }
 }
 
 /// Implements `pg_sleep`.
 pub(crate) fn sleep(cx: &EvalCx<'_>, time: Duration) -> SqlResult<()> {
-    match cx.drawn.borrow_mut().all().sequences.again(&Call::Sleep) {
+    match cx.volatile_memo.borrow_mut().all().sequences.again(&Call::Sleep) {
         Some(_) => Ok(()),
-        None => wait(cx, Wanted::Sleep(time)),
+        None => wait(cx, PendingCall::Sleep(time)),
     }
 }
 
 /// Returns the size of a database in bytes.
 pub(crate) fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<i64> {
-    match cx.drawn.borrow_mut().all().sequences.again(&Call::DatabaseSize(database)) {
+    match cx.volatile_memo.borrow_mut().all().sequences.again(&Call::DatabaseSize(database)) {
         Some(bytes) => Ok(bytes),
-        None => wait(cx, Wanted::DatabaseSize(database)),
+        None => wait(cx, PendingCall::DatabaseSize(database)),
     }
 }
 
 /// Returns the total size in bytes of the B+trees of the relation `what`.
 pub(crate) fn size(cx: &EvalCx<'_>, what: u32, trees: Vec<Tree>) -> SqlResult<i64> {
-    match cx.drawn.borrow_mut().all().sequences.again(&Call::Size(what)) {
+    match cx.volatile_memo.borrow_mut().all().sequences.again(&Call::Size(what)) {
         Some(bytes) => Ok(bytes),
-        None => wait(cx, Wanted::Size(what, trees)),
+        None => wait(cx, PendingCall::RelationSize(what, trees)),
     }
 }
 
 /// Returns the transaction's ID, assigning one if necessary.
 pub(crate) fn transaction_id(cx: &EvalCx<'_>) -> SqlResult<i64> {
-    match cx.drawn.borrow_mut().all().sequences.again(&Call::Id) {
+    match cx.volatile_memo.borrow_mut().all().sequences.again(&Call::Id) {
         Some(id) => Ok(id),
-        None => wait(cx, Wanted::Id),
+        None => wait(cx, PendingCall::TransactionId),
     }
 }
 
 /// Returns the transaction's ID, or NULL if none is assigned.
-pub(crate) fn known_id(cx: &EvalCx<'_>) -> SqlResult<Datum> {
-    let known = cx.drawn.borrow_mut().called_before(&CALL_OF_ID);
-    known.map_or_else(|| wait(cx, Wanted::KnownId), Ok)
+pub(crate) fn transaction_id_if_assigned(cx: &EvalCx<'_>) -> SqlResult<Datum> {
+    let known = cx.volatile_memo.borrow_mut().replay_call(&ASSIGNED_XID_MEMO_KEY);
+    known.map_or_else(|| wait(cx, PendingCall::TransactionIdIfAssigned), Ok)
 }
 
 /// Implements `pg_current_snapshot`.
-pub(crate) fn running(cx: &EvalCx<'_>) -> SqlResult<Datum> {
-    let known = cx.drawn.borrow_mut().called_before(&CALL_OF_RUNNING);
-    known.map_or_else(|| wait(cx, Wanted::Running), Ok)
+pub(crate) fn current_snapshot(cx: &EvalCx<'_>) -> SqlResult<Datum> {
+    let known = cx.volatile_memo.borrow_mut().replay_call(&CURRENT_SNAPSHOT_MEMO_KEY);
+    known.map_or_else(|| wait(cx, PendingCall::CurrentSnapshot), Ok)
 }
 
 /// Returns the result of a large-object function.
-pub(crate) fn large_object(cx: &EvalCx<'_>, wish: Wish) -> SqlResult<Datum> {
-    let known = cx.drawn.borrow_mut().called_before(&call_of_object(&wish));
-    known.map_or_else(|| wait(cx, Wanted::LargeObject(wish)), Ok)
+pub(crate) fn large_object(cx: &EvalCx<'_>, wish: LargeObjectOp) -> SqlResult<Datum> {
+    let known = cx.volatile_memo.borrow_mut().replay_call(&large_object_memo_key(&wish));
+    known.map_or_else(|| wait(cx, PendingCall::LargeObject(wish)), Ok)
 }
 
 /// Returns the memo key of a large-object call. It uses an OID that no routine has.
-pub fn call_of_object(wish: &Wish) -> Called {
-    (4, wish.told_apart())
+pub fn large_object_memo_key(wish: &LargeObjectOp) -> MemoKey {
+    (4, wish.fingerprint())
 }
 
 /// The memo key of the lookup of an already assigned transaction ID. This key and the next use OIDs that no routine has.
-pub const CALL_OF_ID: Called = (2, Vec::new());
-pub const CALL_OF_RUNNING: Called = (3, Vec::new());
+pub const ASSIGNED_XID_MEMO_KEY: MemoKey = (2, Vec::new());
+pub const CURRENT_SNAPSHOT_MEMO_KEY: MemoKey = (3, Vec::new());
 
 /// Implements `pg_export_snapshot`.
 pub(crate) fn export_snapshot(cx: &EvalCx<'_>) -> SqlResult<Datum> {
-    let known = cx.drawn.borrow_mut().called_before(&CALL_OF_EXPORT);
-    known.map_or_else(|| wait(cx, Wanted::Snapshot), Ok)
+    let known = cx.volatile_memo.borrow_mut().replay_call(&EXPORT_SNAPSHOT_MEMO_KEY);
+    known.map_or_else(|| wait(cx, PendingCall::ExportSnapshot), Ok)
 }
 
 /// The memo key of `pg_export_snapshot`. It uses an OID that no routine has.
-pub const CALL_OF_EXPORT: Called = (1, Vec::new());
+pub const EXPORT_SNAPSHOT_MEMO_KEY: MemoKey = (1, Vec::new());
 
 /// Implements `crypt`.
 pub(crate) fn crypt(cx: &EvalCx<'_>, password: &str, salt: &str) -> SqlResult<Datum> {
-    let known = cx.drawn.borrow_mut().called_before(&call_of_crypt(password, salt));
+    let known = cx.volatile_memo.borrow_mut().replay_call(&crypt_memo_key(password, salt));
     match known {
         Some(hash) => Ok(hash),
-        None => wait(cx, Wanted::Crypt(password.to_owned(), salt.to_owned())),
+        None => wait(cx, PendingCall::Crypt(password.to_owned(), salt.to_owned())),
     }
 }
 
 /// Returns the memo key of a `crypt` call. It uses an OID that no routine has.
-pub fn call_of_crypt(password: &str, salt: &str) -> Called {
+pub fn crypt_memo_key(password: &str, salt: &str) -> MemoKey {
     (0, [password, "\0", salt].concat().into_bytes())
 }
 
 /// Returns the transaction ID under which rows are currently written.
 pub(crate) fn write_id(cx: &EvalCx<'_>) -> SqlResult<u32> {
-    match cx.drawn.borrow_mut().all().sequences.again(&Call::WriteId) {
+    match cx.volatile_memo.borrow_mut().all().sequences.again(&Call::WriteId) {
         Some(id) => Ok(id as u32),
-        None => wait(cx, Wanted::WriteId),
+        None => wait(cx, PendingCall::WriteId),
     }
 }
 
 /// Returns the low 32 bits of the ID of the transaction that wrote a row, and its command ID. Returns zeros if the row no longer
 /// exists.
-pub(crate) fn writer(cx: &EvalCx<'_>, table: &Arc<TableInfo>, row: i64) -> SqlResult<(u32, u32)> {
-    match cx.drawn.borrow_mut().all().sequences.again(&Call::Writer(table.oid, row)) {
+pub(crate) fn row_writer(cx: &EvalCx<'_>, table: &Arc<TableInfo>, row: i64) -> SqlResult<(u32, u32)> {
+    match cx.volatile_memo.borrow_mut().all().sequences.again(&Call::Writer(table.oid, row)) {
         Some(packed) => Ok(((packed >> 32) as u32, packed as u32)),
-        None => wait(cx, Wanted::Writer(table.clone(), row)),
+        None => wait(cx, PendingCall::RowWriter(table.clone(), row)),
     }
 }
 
-fn wait<T>(cx: &EvalCx<'_>, wanted: Wanted) -> SqlResult<T> {
-    *cx.wanted.borrow_mut() = Some(wanted);
+fn wait<T>(cx: &EvalCx<'_>, wanted: PendingCall) -> SqlResult<T> {
+    *cx.pending_call.borrow_mut() = Some(wanted);
     Err(SqlError::unsupported("calling a blocking function in this context"))
 }
 
@@ -324,7 +324,7 @@ mod tests {
 
     #[test]
     fn a_repeated_evaluation_gets_the_same_values() {
-        let mut drawn: Given<Call, i64> = Given::default();
+        let mut drawn: CallResults<Call, i64> = CallResults::default();
         let (a, b) = (Call::Next(1), Call::Next(2));
         drawn.taken.extend([(a, 10), (a, 11)]);
         drawn.repeat();

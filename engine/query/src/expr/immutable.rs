@@ -3,7 +3,7 @@
 use std::any::Any;
 use std::sync::LazyLock;
 
-use sextant_catalog::Formula;
+use sextant_catalog::IndexExpr;
 use sextant_catalog::query_layer::RowExpr;
 use sextant_values::{Datum, SqlResult};
 
@@ -11,7 +11,7 @@ use crate::SessionContext;
 use crate::expr::{EvalCx, Expr};
 
 /// A placeholder session for evaluating expressions that do not depend on session state.
-pub(crate) static NOBODY: LazyLock<SessionContext> = LazyLock::new(|| SessionContext::new("", ""));
+pub(crate) static DETACHED_SESSION: LazyLock<SessionContext> = LazyLock::new(|| SessionContext::new("", ""));
 
 /// Folds an expression to a constant. Returns `None` if it is not immutable or its evaluation fails.
 pub(crate) fn constant(expr: &Expr) -> Option<Datum> {
@@ -24,22 +24,22 @@ pub(crate) fn constant(expr: &Expr) -> Option<Datum> {
 
 /// Evaluates an immutable expression over a row. Returns `None` if evaluation fails.
 pub fn value(expr: &Expr, row: &[Datum]) -> Option<Datum> {
-    expr.eval(row, &EvalCx::detached(&NOBODY)).ok().map(std::borrow::Cow::into_owned)
+    expr.eval(row, &EvalCx::detached(&DETACHED_SESSION)).ok().map(std::borrow::Cow::into_owned)
 }
 
 /// Whether a row satisfies an immutable condition. Returns `None` if evaluation fails.
 pub(crate) fn holds(condition: &Expr, row: &[Datum]) -> Option<bool> {
-    condition.is_true(row, &EvalCx::detached(&NOBODY)).ok()
+    condition.is_true(row, &EvalCx::detached(&DETACHED_SESSION)).ok()
 }
 
 impl RowExpr for Expr {
     fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
-        Ok(self.eval(row, &EvalCx::detached(&NOBODY))?.into_owned())
+        Ok(self.eval(row, &EvalCx::detached(&DETACHED_SESSION))?.into_owned())
     }
 }
 
 /// Returns the tree of an index expression. An expression that could not be bound counts as NULL.
-pub fn tree_of(index_expr: &Formula) -> &Expr {
+pub fn tree_of(index_expr: &IndexExpr) -> &Expr {
     static NULL: Expr = Expr::Const(Datum::Null);
     index_expr.bound().and_then(|expr| (expr as &dyn Any).downcast_ref()).unwrap_or(&NULL)
 }

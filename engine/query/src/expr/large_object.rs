@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 /// A large-object operation for the executor to perform.
 #[derive(Debug, Clone, Hash)]
-pub enum Wish {
+pub enum LargeObjectOp {
     /// Creates an object with this OID, or with any free OID if it is 0.
     Create(u32),
-    CreateOf(u32, Arc<[u8]>),
+    FromBytea(u32, Arc<[u8]>),
     Unlink(u32),
     Open(u32, i32),
     Close(i32),
@@ -23,19 +23,19 @@ pub enum Wish {
     Put(u32, i64, Arc<[u8]>),
 }
 
-impl Wish {
+impl LargeObjectOp {
     /// Returns a hash that identifies this call when a row is evaluated again.
-    pub(crate) fn told_apart(&self) -> Vec<u8> {
+    pub(crate) fn fingerprint(&self) -> Vec<u8> {
         let mut hasher = DefaultHasher::new();
         self.hash(&mut hasher);
         hasher.finish().to_le_bytes().to_vec()
     }
 
     pub fn writes(&self) -> bool {
-        use Wish as W;
+        use LargeObjectOp as W;
         matches!(
             self,
-            W::Create(_) | W::CreateOf(..) | W::Unlink(_) | W::Write(..) | W::Truncate(..) | W::Put(..)
+            W::Create(_) | W::FromBytea(..) | W::Unlink(_) | W::Write(..) | W::Truncate(..) | W::Put(..)
         )
     }
 }

@@ -28,18 +28,18 @@ impl ListId {
 
 /// The items of an IN list.
 #[derive(Debug, Clone)]
-pub struct Members {
+pub struct InListItems {
     id: ListId,
     items: Vec<Expr>,
 }
 
-impl From<Vec<Expr>> for Members {
-    fn from(items: Vec<Expr>) -> Members {
-        Members { id: ListId::new(), items }
+impl From<Vec<Expr>> for InListItems {
+    fn from(items: Vec<Expr>) -> InListItems {
+        InListItems { id: ListId::new(), items }
     }
 }
 
-impl Deref for Members {
+impl Deref for InListItems {
     type Target = Vec<Expr>;
 
     fn deref(&self) -> &Vec<Expr> {
@@ -47,27 +47,27 @@ impl Deref for Members {
     }
 }
 
-impl DerefMut for Members {
+impl DerefMut for InListItems {
     fn deref_mut(&mut self) -> &mut Vec<Expr> {
         self.id = ListId::new();
         &mut self.items
     }
 }
 
-impl PartialEq for Members {
-    fn eq(&self, other: &Members) -> bool {
+impl PartialEq for InListItems {
+    fn eq(&self, other: &InListItems) -> bool {
         self.items == other.items
     }
 }
 
-impl Members {
+impl InListItems {
     /// Returns the list as a hash set, if it is long and the same for all rows.
     pub(super) fn set(&self, ty: SqlType, cx: &EvalCx<'_>) -> SqlResult<Option<Arc<ValueSet>>> {
         if self.items.len() <= SHORT {
             return Ok(None);
         }
         cx.value_set(self.id, || {
-            if !self.items.iter().all(Expr::is_given) {
+            if !self.items.iter().all(Expr::is_row_invariant) {
                 return Ok(None);
             }
             let mut set = ValueSet::default();
@@ -91,7 +91,7 @@ pub(super) fn set_of_array(
     }
     cx.value_set(id, || {
         let mut set = ValueSet::default();
-        let is_given = array.is_given();
+        let is_given = array.is_row_invariant();
         items.iter().filter(|_| is_given).for_each(|item| set.add(item, ty));
         Ok(is_given.then_some(set))
     })
@@ -139,7 +139,7 @@ impl EvalCx<'_> {
         id: ListId,
         make: impl FnOnce() -> SqlResult<Option<ValueSet>>,
     ) -> SqlResult<Option<Arc<ValueSet>>> {
-        let Some(sets) = self.remembered.map(|of| of.value_sets()) else { return Ok(None) };
+        let Some(sets) = self.subplan_cache.map(|of| of.value_sets()) else { return Ok(None) };
         if let Some(known) = sets.0.lock().get(&id) {
             return Ok(known.clone());
         }
@@ -151,12 +151,13 @@ impl EvalCx<'_> {
 
 impl Expr {
     /// Whether the expression is the same for all rows: it depends only on constants, parameters and uncorrelated subqueries.
-    fn is_given(&self) -> bool {
+    fn is_row_invariant(&self) -> bool {
         match self {
             Expr::Const(_) | Expr::Param(_) | Expr::Subquery(_) => true,
-            Expr::Cast(cast) => cast.expr.is_given(),
+            Expr::Cast(cast) => cast.expr.is_row_invariant(),
             Expr::Call(call) => {
-                call.function.volatility != Volatility::Volatile && call.args.iter().all(Expr::is_given)
+                call.function.volatility != Volatility::Volatile
+                    && call.args.iter().all(Expr::is_row_invariant)
             }
             _ => false,
         }

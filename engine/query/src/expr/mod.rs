@@ -20,19 +20,20 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use answer::{Answer, ListBuilder, ValueList};
+pub use answer::{ListBuilder, SubqueryResult, ValueList};
 pub use domain::DomainRules;
 pub use drawn::{
-    CALL_OF_EXPORT, CALL_OF_ID, CALL_OF_RUNNING, Drawn, call_of_crypt, call_of_object, position,
+    ASSIGNED_XID_MEMO_KEY, CURRENT_SNAPSHOT_MEMO_KEY, EXPORT_SNAPSHOT_MEMO_KEY, VolatileMemo, crypt_memo_key,
+    large_object_memo_key, sequence_position,
 };
 pub(crate) use drawn::{next_value, set_value};
-pub use large_object::Wish;
-pub use members::{ListId, Members, ValueSets};
+pub use large_object::LargeObjectOp;
+pub use members::{InListItems, ListId, ValueSets};
 pub use routine::{Callee, RoutineCall};
 pub use row_codec::bytes_of;
-pub(crate) use rows::RowsForm;
-pub use rows::{RowsCall, RowsItem, RowsSource};
-use sextant_catalog::{CatalogView, Names, SequenceInfo, TableInfo};
+pub(crate) use rows::ColumnMapping;
+pub use rows::{FunctionScanItem, RowsSource, SetReturningCall};
+use sextant_catalog::{CatalogSnapshot, NameResolver, SequenceInfo, TableInfo};
 use sextant_pages::btree::Tree;
 use sextant_tables::txn::Advisory;
 pub(crate) use sextant_values::operators as arith;
@@ -42,7 +43,7 @@ use sextant_values::{Datum, EnumType, Formatting, RowShape, SqlError, SqlResult,
 pub(crate) use switch::Arm;
 pub use switch::Switch;
 
-use super::subquery::{OuterSubquery, SubPlan};
+use super::subquery::{CorrelatedSubquery, SubPlan};
 use super::{OpenDatabase, SessionContext};
 pub use crate::functions::Function;
 
@@ -57,7 +58,7 @@ pub enum Expr {
     /// An aggregate of the query (0-based). It is replaced by a column reference before planning.
     Aggregate(usize),
     /// A set-returning function in the select list (0-based). It is replaced by a column reference before planning.
-    Set(usize),
+    SetReturning(usize),
     /// A window function of the query (0-based). It is replaced by a column reference before planning.
     Window(usize),
     /// `GROUPING(...)` over grouping expressions. It is replaced by a column reference before planning.
@@ -81,7 +82,7 @@ pub enum Expr {
     /// `IS [NOT] TRUE` or `IS [NOT] FALSE`: the value to test for, and whether the test is negated.
     IsBool(bool, bool, Box<Expr>),
     /// `[NOT] IN (list)`: the operand, the list, the comparison type, and whether the test is negated.
-    In(Box<Expr>, Members, SqlType, bool),
+    In(Box<Expr>, InListItems, SqlType, bool),
     /// `[NOT] IN` over an uncorrelated subquery: the operand, the subquery's index, the comparison type, and whether the test is
     /// negated.
     InSubquery(Box<Expr>, usize, SqlType, bool),
@@ -90,7 +91,7 @@ pub enum Expr {
     Switch(Box<Switch>),
     Coalesce(Vec<Expr>),
     /// GREATEST if the flag is true, otherwise LEAST.
-    Extreme(bool, SqlType, Vec<Expr>),
+    MinMax(bool, SqlType, Vec<Expr>),
     Cast(Box<Cast>),
     Call(Box<Call>),
     /// A call of a user-defined routine.
@@ -115,7 +116,7 @@ pub struct Call {
     pub types: Vec<SqlType>,
     pub result: SqlType,
     /// Whether the last argument is a VARIADIC array that is expanded into separate arguments.
-    pub spread: bool,
+    pub expands_variadic: bool,
 }
 
 /// A comparison with any or all elements of an array.
@@ -137,7 +138,7 @@ pub struct Cast {
     pub to: SqlType,
     pub(crate) explicit: bool,
     /// The target enum type, if this is a cast to an enum.
-    pub of: Option<Arc<EnumType>>,
+    pub enum_type: Option<Arc<EnumType>>,
 }
 
 /// The context of expression evaluation: everything an expression can read besides its input row.
@@ -146,23 +147,23 @@ pub struct EvalCx<'a> {
     pub ctx: &'a SessionContext,
     pub params: &'a [Datum],
     /// The results of the statement's uncorrelated subqueries.
-    pub subqueries: &'a [Answer],
+    pub subqueries: &'a [SubqueryResult],
     /// The outer references of the correlated subquery being run.
     pub outer: &'a [Datum],
     /// The cached results of correlated subqueries.
-    pub remembered: Option<&'a dyn SubplanResults>,
+    pub subplan_cache: Option<&'a dyn SubplanResults>,
     /// The lookup of catalog object names.
-    pub names: Names<'a>,
+    pub names: NameResolver<'a>,
     /// The asynchronous call that interrupted evaluation. The caller must perform it and evaluate again.
-    pub wanted: RefCell<Option<Wanted>>,
+    pub pending_call: RefCell<Option<PendingCall>>,
     /// The memoized results of the current row's volatile calls.
-    pub drawn: RefCell<Drawn>,
+    pub volatile_memo: RefCell<VolatileMemo>,
 }
 
 /// The results that a running statement has cached. The executor implements this trait.
 pub trait SubplanResults: Sync {
     /// Returns the result of a correlated subquery for these arguments, if it is cached and still valid.
-    fn answer(&self, query: &Arc<OuterSubquery>, args: &[Datum]) -> Option<Datum>;
+    fn answer(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum]) -> Option<Datum>;
 
     /// Ends the evaluation of a row, which invalidates the results of volatile subqueries.
     fn row_done(&self);
@@ -173,39 +174,39 @@ pub trait SubplanResults: Sync {
 
 /// An asynchronous call that the executor must perform before evaluation can be retried.
 #[derive(Debug)]
-pub enum Wanted {
+pub enum PendingCall {
     /// Reserve more values of a sequence, because the reserved ones ran out.
-    Values(Arc<SequenceInfo>),
+    ReserveSequenceValues(Arc<SequenceInfo>),
     /// Load the position of a sequence, which is not cached.
-    Position(Arc<SequenceInfo>),
+    SequencePosition(Arc<SequenceInfo>),
     /// Run `setval` with this value and `is_called` flag.
-    Set(Arc<SequenceInfo>, i64, bool),
+    SetVal(Arc<SequenceInfo>, i64, bool),
     /// Wait for an advisory lock that another session holds.
     Lock(Advisory),
     /// Sleep for `pg_sleep`.
     Sleep(Duration),
     /// Measure the size of a relation's B+trees. See [`drawn::size`].
-    Size(u32, Vec<Tree>),
+    RelationSize(u32, Vec<Tree>),
     /// Measure the size of a database.
     DatabaseSize(u32),
     /// Get the transaction's ID, assigning one if necessary.
-    Id,
+    TransactionId,
     /// Get the transaction's ID, if one is assigned.
-    KnownId,
+    TransactionIdIfAssigned,
     /// Get the statement's snapshot, for `pg_current_snapshot`.
-    Running,
+    CurrentSnapshot,
     /// Export the transaction's snapshot and get the name under which other sessions can import it.
-    Snapshot,
+    ExportSnapshot,
     /// Run `crypt` on a password and a salt, which may take seconds.
     Crypt(String, String),
     /// Get the transaction ID under which rows are currently written.
     WriteId,
     /// Perform a large-object operation.
-    LargeObject(Wish),
+    LargeObject(LargeObjectOp),
     /// Look up the transaction that wrote a row of a table.
-    Writer(Arc<TableInfo>, i64),
+    RowWriter(Arc<TableInfo>, i64),
     /// Run a correlated subquery with these outer values.
-    Subquery(Arc<OuterSubquery>, Vec<Datum>),
+    Subquery(Arc<CorrelatedSubquery>, Vec<Datum>),
     /// Call a user-defined routine with these arguments.
     Routine(Arc<Callee>, Vec<Datum>),
 }
@@ -223,23 +224,23 @@ impl<'a> EvalCx<'a> {
             params: &[],
             subqueries: &[],
             outer: &[],
-            remembered: None,
+            subplan_cache: None,
             names: ctx.names(),
-            wanted: RefCell::new(None),
-            drawn: RefCell::default(),
+            pending_call: RefCell::new(None),
+            volatile_memo: RefCell::default(),
         }
     }
 
     /// Returns this context with names resolved in the catalog snapshot `view`.
-    pub(crate) fn with_view(self, view: &'a CatalogView) -> EvalCx<'a> {
-        EvalCx { names: Names::new(Some(view), &self.ctx.session().search_path), ..self }
+    pub(crate) fn with_view(self, view: &'a CatalogSnapshot) -> EvalCx<'a> {
+        EvalCx { names: NameResolver::new(Some(view), &self.ctx.session().search_path), ..self }
     }
 
     /// Ends the evaluation of a row and discards its memoized volatile results.
     pub fn row_done(&self) {
-        self.drawn.borrow_mut().clear();
+        self.volatile_memo.borrow_mut().clear();
         self.ctx.row_done();
-        if let Some(remembered) = self.remembered {
+        if let Some(remembered) = self.subplan_cache {
             remembered.row_done();
         }
     }
@@ -250,7 +251,7 @@ impl<'a> EvalCx<'a> {
     }
 
     /// Returns the statement's catalog snapshot.
-    pub fn view(&self) -> SqlResult<Arc<CatalogView>> {
+    pub fn view(&self) -> SqlResult<Arc<CatalogSnapshot>> {
         match self.ctx.view() {
             Some(view) => Ok(view.clone()),
             None => Ok(self.db()?.catalog.view(None)),
@@ -266,14 +267,14 @@ impl<'a> EvalCx<'a> {
     /// Returns the value set of the uncorrelated IN subquery number `n`.
     pub fn list(&self, n: usize) -> SqlResult<&'a ValueList> {
         match self.subqueries.get(n) {
-            Some(Answer::List(list)) => Ok(list),
-            Some(Answer::Failed(error)) => Err(SqlError::clone(error)),
-            _ => Err(not_run()),
+            Some(SubqueryResult::List(list)) => Ok(list),
+            Some(SubqueryResult::Failed(error)) => Err(SqlError::clone(error)),
+            _ => Err(missing_subquery_result()),
         }
     }
 }
 
-pub(crate) fn not_run() -> SqlError {
+pub(crate) fn missing_subquery_result() -> SqlError {
     SqlError::internal("the result of a subquery or routine call is not available")
 }
 
@@ -303,11 +304,11 @@ impl Expr {
                 }
             },
             Expr::Aggregate(_) => Err(SqlError::internal("an aggregate outside of an aggregation")),
-            Expr::Outer(n) => cx.outer.get(*n).map(Cow::Borrowed).ok_or_else(not_run),
+            Expr::Outer(n) => cx.outer.get(*n).map(Cow::Borrowed).ok_or_else(missing_subquery_result),
             Expr::Subquery(n) => match cx.subqueries.get(*n) {
-                Some(Answer::Value(value)) => borrowed(value),
-                Some(Answer::Failed(error)) => Err(SqlError::clone(error)),
-                _ => Err(not_run()),
+                Some(SubqueryResult::Value(value)) => borrowed(value),
+                Some(SubqueryResult::Failed(error)) => Err(SqlError::clone(error)),
+                _ => Err(missing_subquery_result()),
             },
             Expr::Unary(f, arg) => match arg.eval(row, cx)?.as_ref() {
                 Datum::Null => owned(Datum::Null),
@@ -381,10 +382,10 @@ impl Expr {
                 }
                 owned(Datum::Null)
             }
-            Expr::Extreme(greatest, ty, args) => extreme(*greatest, *ty, args, row, cx),
+            Expr::MinMax(greatest, ty, args) => extreme(*greatest, *ty, args, row, cx),
             Expr::Domain(arg, rules) => {
                 let value = arg.eval(row, cx)?;
-                rules.ask(&value, cx)?;
+                rules.check(&value, cx)?;
                 Ok(value)
             }
             Expr::Call(call) => call.eval(row, cx).map(Cow::Owned),
@@ -492,7 +493,7 @@ impl Call {
             values.push(arg.eval(row, cx)?.into_owned());
         }
         let mut types = Cow::Borrowed(&self.types[..]);
-        if self.spread {
+        if self.expands_variadic {
             types.to_mut().truncate(self.args.len() - 1);
             match values.pop() {
                 Some(Datum::Array(last)) => {
@@ -515,11 +516,11 @@ impl SubPlan {
     fn eval(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Datum> {
         let args = self.args.iter().map(|arg| arg.eval(row, cx).map(Cow::into_owned));
         let args = args.collect::<SqlResult<Vec<Datum>>>()?;
-        if let Some(known) = cx.remembered.and_then(|remembered| remembered.answer(&self.query, &args)) {
+        if let Some(known) = cx.subplan_cache.and_then(|remembered| remembered.answer(&self.query, &args)) {
             return Ok(known);
         }
-        *cx.wanted.borrow_mut() = Some(Wanted::Subquery(self.query.clone(), args));
-        Err(not_run())
+        *cx.pending_call.borrow_mut() = Some(PendingCall::Subquery(self.query.clone(), args));
+        Err(missing_subquery_result())
     }
 }
 
@@ -561,7 +562,7 @@ impl Cast {
         if value.is_null() {
             return Ok(value);
         }
-        if let Some(of) = &self.of {
+        if let Some(of) = &self.enum_type {
             return of.read(value.as_str().unwrap_or_default()).map(Cow::Owned);
         }
         cast::cast(value.as_ref(), self.from, self.to, self.explicit, &cx.formatting()).map(Cow::Owned)

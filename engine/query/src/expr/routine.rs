@@ -10,7 +10,7 @@ use sextant_catalog::RoutineInfo;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, RowShape, SqlResult, SqlType};
 
-use super::{EvalCx, Expr, Wanted, bytes_of, not_run};
+use super::{EvalCx, Expr, PendingCall, bytes_of, missing_subquery_result};
 
 /// A user-defined routine with its types resolved for one call site.
 #[derive(Debug)]
@@ -22,7 +22,7 @@ pub struct Callee {
     /// The row type of the result, if it has several columns.
     pub shape: Option<Arc<RowShape>>,
     /// The inlined body, if it is a single expression over the arguments.
-    pub direct: Option<Expr>,
+    pub inlined_body: Option<Expr>,
     /// Whether the routine runs asynchronously in the middle of expression evaluation.
     pub waits: bool,
 }
@@ -49,14 +49,14 @@ impl RoutineCall {
         if callee.routine.strict && args.iter().any(Datum::is_null) {
             return Ok(Datum::Null);
         }
-        if let Some(direct) = &callee.direct {
+        if let Some(direct) = &callee.inlined_body {
             return direct.eval(&args, cx).map(Cow::into_owned);
         }
         let call = (callee.routine.oid, bytes_of(&args));
-        if let Some(value) = cx.drawn.borrow_mut().called_before(&call) {
+        if let Some(value) = cx.volatile_memo.borrow_mut().replay_call(&call) {
             return Ok(value);
         }
-        *cx.wanted.borrow_mut() = Some(Wanted::Routine(callee.clone(), args));
-        Err(not_run())
+        *cx.pending_call.borrow_mut() = Some(PendingCall::Routine(callee.clone(), args));
+        Err(missing_subquery_result())
     }
 }

@@ -9,7 +9,7 @@ use super::{EvalCx, Expr, RoutineCall};
 
 /// A call of a built-in set-returning function.
 #[derive(Debug, Clone)]
-pub struct RowsCall {
+pub struct SetReturningCall {
     pub function: &'static RowsFunction,
     pub args: Vec<Expr>,
     /// The types of the arguments.
@@ -22,7 +22,7 @@ pub struct RowsCall {
 /// The source of the rows of a function scan or set-returning select list item.
 #[derive(Debug, Clone)]
 pub enum RowsSource {
-    Call(RowsCall),
+    Call(SetReturningCall),
     /// A user-defined routine, with the statement's column definition list, if any.
     Routine(RoutineCall, Option<Arc<RowShape>>),
     /// A scalar expression, which produces a single row.
@@ -31,7 +31,7 @@ pub enum RowsSource {
 
 /// How the values that a source returns are mapped to output columns.
 #[derive(Debug, Clone)]
-pub(crate) enum RowsForm {
+pub(crate) enum ColumnMapping {
     /// Each of this many values becomes a column.
     Values(usize),
     /// The source returns one composite value, which is expanded into this many columns.
@@ -44,12 +44,12 @@ pub(crate) enum RowsForm {
 
 /// A row source together with the mapping of its values to columns.
 #[derive(Debug, Clone)]
-pub struct RowsItem {
+pub struct FunctionScanItem {
     pub source: RowsSource,
-    pub(crate) form: RowsForm,
+    pub(crate) form: ColumnMapping,
 }
 
-impl RowsCall {
+impl SetReturningCall {
     /// Starts the function for one input row and returns its rows.
     fn begin(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Rows> {
         let mut values = Vec::with_capacity(self.args.len());
@@ -70,8 +70,8 @@ impl RowsCall {
     }
 }
 
-impl PartialEq for RowsCall {
-    fn eq(&self, other: &RowsCall) -> bool {
+impl PartialEq for SetReturningCall {
+    fn eq(&self, other: &SetReturningCall) -> bool {
         std::ptr::eq(self.function, other.function) && self.args == other.args && self.types == other.types
     }
 }
@@ -129,13 +129,13 @@ impl RowsSource {
     }
 }
 
-impl RowsItem {
+impl FunctionScanItem {
     /// Returns the number of output columns.
     pub fn width(&self) -> usize {
         match &self.form {
-            RowsForm::Values(count) | RowsForm::Fields(count) => *count,
-            RowsForm::Declared(shape) => shape.fields.len(),
-            RowsForm::Record(_) => 1,
+            ColumnMapping::Values(count) | ColumnMapping::Fields(count) => *count,
+            ColumnMapping::Declared(shape) => shape.fields.len(),
+            ColumnMapping::Record(_) => 1,
         }
     }
 
@@ -156,11 +156,11 @@ impl RowsItem {
     /// Maps one row of the source to output columns and appends them to `out`.
     pub fn put(&self, values: Vec<Datum>, out: &mut Vec<Datum>) -> SqlResult<()> {
         match &self.form {
-            RowsForm::Values(_) => out.extend(values),
-            RowsForm::Record(shape) => out.push(Datum::record(shape.clone(), values)),
-            RowsForm::Fields(_) | RowsForm::Declared(_) => {
+            ColumnMapping::Values(_) => out.extend(values),
+            ColumnMapping::Record(shape) => out.push(Datum::record(shape.clone(), values)),
+            ColumnMapping::Fields(_) | ColumnMapping::Declared(_) => {
                 let record = values.first().and_then(Datum::as_record);
-                if let (RowsForm::Declared(declared), Some(record)) = (&self.form, record) {
+                if let (ColumnMapping::Declared(declared), Some(record)) = (&self.form, record) {
                     record.shape.must_be(declared)?;
                 }
                 let fields = record.into_iter().flat_map(|record| record.values.iter().cloned());

@@ -16,7 +16,7 @@ impl Expr {
             Expr::Column(n) => names(*n),
             Expr::Param(n) => format!("${}", n + 1),
             Expr::Aggregate(n) => format!("agg{n}"),
-            Expr::Set(n) => format!("set{n}"),
+            Expr::SetReturning(n) => format!("set{n}"),
             Expr::Window(n) => format!("window{n}"),
             Expr::Grouping(args) => format!("GROUPING({})", list(args, ", ")),
             Expr::Outer(n) => format!("$outer{}", n + 1),
@@ -65,14 +65,14 @@ impl Expr {
                 format!("CASE {}{arms} ELSE {} END", switch.operand.show(names), otherwise.show(names))
             }
             Expr::Coalesce(args) => format!("COALESCE({})", list(args, ", ")),
-            Expr::Extreme(greatest, _, args) => {
+            Expr::MinMax(greatest, _, args) => {
                 format!("{}({})", if *greatest { "GREATEST" } else { "LEAST" }, list(args, ", "))
             }
             Expr::Cast(cast) => {
-                let to = cast.of.as_ref().map_or_else(|| cast.to.spelled(), |of| of.name().to_owned());
+                let to = cast.enum_type.as_ref().map_or_else(|| cast.to.spelled(), |of| of.name().to_owned());
                 format!("({})::{to}", cast.expr.show(names))
             }
-            Expr::Domain(a, rules) => format!("({})::{}", a.show(names), rules.shown),
+            Expr::Domain(a, rules) => format!("({})::{}", a.show(names), rules.display_name),
             Expr::Call(call) => match (call.function.name, &call.args[..]) {
                 ("array", items) => format!("ARRAY[{}]", list(items, ", ")),
                 ("subscript", [of, at @ ..]) => format!("({})[{}]", of.show(names), list(at, "][")),

@@ -8,7 +8,7 @@ use sextant_values::{Datum, SqlType, TypeClass, oids};
 use super::Expr;
 
 /// Built-in functions that suspend evaluation on every call.
-const WAITING: &[&str] = &[
+const SUSPENDING_FUNCTIONS: &[&str] = &[
     "crypt",
     "pg_sleep",
     "pg_sleep_for",
@@ -28,24 +28,24 @@ const WAITING: &[&str] = &[
     "lo_unlink",
 ];
 /// Volatile functions that have no side effects.
-const LOOKING: &[&str] = &["random", "clock_timestamp"];
+const VOLATILE_WITHOUT_EFFECTS: &[&str] = &["random", "clock_timestamp"];
 
 impl Expr {
     /// Returns the height of the expression tree.
     pub fn depth(&self) -> usize {
         let mut deepest = 0;
-        self.each_part(&mut |part| deepest = deepest.max(part.depth()));
+        self.for_each_child(&mut |part| deepest = deepest.max(part.depth()));
         deepest + 1
     }
 
     /// Calls `f` on each direct child expression.
-    pub(crate) fn each_part<'a>(&'a self, f: &mut dyn FnMut(&'a Expr)) {
+    pub(crate) fn for_each_child<'a>(&'a self, f: &mut dyn FnMut(&'a Expr)) {
         match self {
             Expr::Const(_)
             | Expr::Column(_)
             | Expr::Param(_)
             | Expr::Aggregate(_)
-            | Expr::Set(_)
+            | Expr::SetReturning(_)
             | Expr::Window(_)
             | Expr::Grouping(_)
             | Expr::Outer(_)
@@ -58,7 +58,7 @@ impl Expr {
                 f(&ab.1);
             }
             Expr::And(parts) | Expr::Or(parts) | Expr::Coalesce(parts) => parts.iter().for_each(f),
-            Expr::Extreme(_, _, parts) | Expr::Row(_, parts) => parts.iter().for_each(f),
+            Expr::MinMax(_, _, parts) | Expr::Row(_, parts) => parts.iter().for_each(f),
             Expr::Call(call) => call.args.iter().for_each(f),
             Expr::Routine(call) => call.args.iter().for_each(f),
             Expr::SubPlan(plan) => plan.args.iter().for_each(f),
@@ -84,13 +84,13 @@ impl Expr {
     }
 
     /// Calls `f` on each direct child expression, mutably.
-    pub fn each_part_mut(&mut self, f: &mut dyn FnMut(&mut Expr)) {
+    pub fn for_each_child_mut(&mut self, f: &mut dyn FnMut(&mut Expr)) {
         match self {
             Expr::Const(_)
             | Expr::Column(_)
             | Expr::Param(_)
             | Expr::Aggregate(_)
-            | Expr::Set(_)
+            | Expr::SetReturning(_)
             | Expr::Window(_)
             | Expr::Grouping(_)
             | Expr::Outer(_)
@@ -103,7 +103,7 @@ impl Expr {
                 f(&mut ab.1);
             }
             Expr::And(parts) | Expr::Or(parts) | Expr::Coalesce(parts) => parts.iter_mut().for_each(f),
-            Expr::Extreme(_, _, parts) | Expr::Row(_, parts) => parts.iter_mut().for_each(f),
+            Expr::MinMax(_, _, parts) | Expr::Row(_, parts) => parts.iter_mut().for_each(f),
             Expr::Call(call) => call.args.iter_mut().for_each(f),
             Expr::Routine(call) => call.args.iter_mut().for_each(f),
             Expr::SubPlan(plan) => plan.args.iter_mut().for_each(f),
@@ -133,7 +133,7 @@ impl Expr {
             return true;
         }
         let mut found = false;
-        self.each_part(&mut |part| found = found || part.any(test));
+        self.for_each_child(&mut |part| found = found || part.any(test));
         found
     }
 
@@ -142,7 +142,7 @@ impl Expr {
         if let Expr::Column(n) = self {
             out.push(*n);
         }
-        self.each_part(&mut |part| part.columns(out));
+        self.for_each_child(&mut |part| part.columns(out));
     }
 
     /// Renumbers the column references: column `n` becomes column `to(n)`.
@@ -150,7 +150,7 @@ impl Expr {
         if let Expr::Column(n) = self {
             *n = to(*n);
         }
-        self.each_part_mut(&mut |part| part.shift_columns(to));
+        self.for_each_child_mut(&mut |part| part.shift_columns(to));
     }
 
     /// Replaces each reference to column `n` with `by[n]`.
@@ -159,16 +159,16 @@ impl Expr {
             *self = by[*n].clone();
             return;
         }
-        self.each_part_mut(&mut |part| part.substitute(by));
+        self.for_each_child_mut(&mut |part| part.substitute(by));
     }
 
     /// Replaces each outer reference with the subquery's corresponding argument in `args`.
-    pub(crate) fn enter_around(&mut self, args: &[Expr]) {
+    pub(crate) fn substitute_outer_refs(&mut self, args: &[Expr]) {
         if let Expr::Outer(n) = self {
             *self = args[*n].clone();
             return;
         }
-        self.each_part_mut(&mut |part| part.enter_around(args));
+        self.for_each_child_mut(&mut |part| part.substitute_outer_refs(args));
     }
 
     /// Whether evaluation may suspend to run a correlated subquery, a routine or a blocking function. Such an expression can only
@@ -177,7 +177,7 @@ impl Expr {
         self.any(&mut |part| match part {
             Expr::SubPlan(_) => true,
             Expr::Routine(call) => call.callee.waits,
-            Expr::Call(call) => WAITING.contains(&call.function.name),
+            Expr::Call(call) => SUSPENDING_FUNCTIONS.contains(&call.function.name),
             _ => false,
         })
     }
@@ -194,7 +194,7 @@ impl Expr {
             Expr::SubPlan(_) => true,
             Expr::Routine(call) => call.callee.waits || call.volatility() == Volatility::Volatile,
             Expr::Column(_) | Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) => true,
-            Expr::Set(_) | Expr::NextVal(_) => true,
+            Expr::SetReturning(_) | Expr::NextVal(_) => true,
             Expr::Call(call) => call.function.volatility == Volatility::Volatile,
             Expr::Quantified(of) => !of.test.is_pure(Volatility::Stable),
             _ => false,
@@ -203,7 +203,7 @@ impl Expr {
 
     /// Whether repeated evaluation over the same row may return different values.
     pub fn is_volatile(&self) -> bool {
-        self.is_volatile_beside(&[])
+        self.is_volatile_except(&[])
     }
 
     /// Whether the expression may call a volatile routine that runs statements. Such a routine sees the statement's changes to
@@ -220,11 +220,11 @@ impl Expr {
     /// Whether the expression may have side effects, such as taking a lock, advancing a sequence or writing. If so, the number of
     /// rows it is evaluated for matters.
     pub fn has_effect(&self) -> bool {
-        self.is_volatile_beside(LOOKING)
+        self.is_volatile_except(VOLATILE_WITHOUT_EFFECTS)
     }
 
     /// Whether the expression is volatile, ignoring calls of the listed functions.
-    fn is_volatile_beside(&self, functions: &[&str]) -> bool {
+    fn is_volatile_except(&self, functions: &[&str]) -> bool {
         self.any(&mut |part| match part {
             Expr::NextVal(_) => true,
             Expr::SubPlan(plan) => plan.query.is_volatile,
@@ -240,7 +240,7 @@ impl Expr {
     /// Whether the value depends only on the input row.
     pub(crate) fn is_immutable(&self) -> bool {
         !self.any(&mut |part| match part {
-            Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) | Expr::Set(_) => true,
+            Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) | Expr::SetReturning(_) => true,
             Expr::NextVal(_) | Expr::Subquery(_) | Expr::Param(_) => true,
             Expr::Outer(_) | Expr::SubPlan(_) => true,
             // A domain's constraints can be altered.
@@ -299,7 +299,7 @@ impl PartialEq for Expr {
             (E::Column(a), E::Column(b))
             | (E::Param(a), E::Param(b))
             | (E::Aggregate(a), E::Aggregate(b))
-            | (E::Set(a), E::Set(b))
+            | (E::SetReturning(a), E::SetReturning(b))
             | (E::Window(a), E::Window(b))
             | (E::Outer(a), E::Outer(b))
             | (E::Subquery(a), E::Subquery(b)) => a == b,
@@ -316,7 +316,7 @@ impl PartialEq for Expr {
             (E::Case(w, o), E::Case(v, p)) => w == v && o == p,
             (E::Switch(a), E::Switch(b)) => a == b,
             (E::NextVal(a), E::NextVal(b)) => a.oid == b.oid,
-            (E::Extreme(g, t, a), E::Extreme(h, u, b)) => g == h && t == u && a == b,
+            (E::MinMax(g, t, a), E::MinMax(h, u, b)) => g == h && t == u && a == b,
             (E::Cast(a), E::Cast(b)) => {
                 a.to == b.to && a.from == b.from && a.explicit == b.explicit && a.expr == b.expr
             }

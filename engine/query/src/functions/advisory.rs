@@ -7,14 +7,14 @@ use sextant_tables::txn::{Advisory, Scope, SessionLocks};
 use sextant_values::{Datum, SqlError, SqlResult, function};
 
 use super::SessionFunction;
-use crate::expr::{EvalCx, Wanted};
+use crate::expr::{EvalCx, PendingCall};
 
 fn locks<'a>(cx: &'a EvalCx<'_>) -> SqlResult<&'a SessionLocks> {
     cx.ctx.locks().ok_or_else(|| SqlError::internal("advisory locks outside of a session"))
 }
 
 /// Builds a lock request from the arguments: either one `bigint` or two `integer`s.
-fn wish(args: &[Datum], shared: bool, scope: Scope) -> Advisory {
+fn lock_request(args: &[Datum], shared: bool, scope: Scope) -> Advisory {
     let n = |at: usize| args.get(at).and_then(Datum::as_i64).unwrap_or_default() as u64;
     let is_pair = args.len() > 1;
     let number = if is_pair { n(0) << 32 | (n(1) & 0xffff_ffff) } else { n(0) };
@@ -25,7 +25,7 @@ fn lock(cx: &EvalCx<'_>, wish: Advisory) -> SqlResult<Datum> {
     if locks(cx)?.try_lock(wish) {
         return Ok(Datum::text(""));
     }
-    *cx.wanted.borrow_mut() = Some(Wanted::Lock(wish));
+    *cx.pending_call.borrow_mut() = Some(PendingCall::Lock(wish));
     Err(SqlError::unsupported("waiting for an advisory lock in this context"))
 }
 
@@ -46,8 +46,8 @@ fn unlock_all(cx: &EvalCx<'_>) -> SqlResult<Datum> {
 macro_rules! both {
     ($name:literal -> $result:ident, $run:ident, $shared:literal, $scope:ident) => {
         [
-            function!(volatile $name, [INT8] -> $result, |cx, a| $run(cx, wish(a, $shared, Scope::$scope))),
-            function!(volatile $name, [INT4, INT4] -> $result, |cx, a| $run(cx, wish(a, $shared, Scope::$scope))),
+            function!(volatile $name, [INT8] -> $result, |cx, a| $run(cx, lock_request(a, $shared, Scope::$scope))),
+            function!(volatile $name, [INT4, INT4] -> $result, |cx, a| $run(cx, lock_request(a, $shared, Scope::$scope))),
         ]
     };
 }

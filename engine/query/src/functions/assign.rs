@@ -3,27 +3,27 @@
 use sextant_values::functions::Call;
 use sextant_values::{Array, Datum, Dimension, SqlError, SqlResult, SqlType, function, json, sqlstate};
 
-use super::{Function, Run};
+use super::{Function, FunctionImpl};
 
 /// Assigns an array element. The arguments are the array, the new element and the subscripts.
 pub(crate) static ASSIGN_ELEMENT: Function =
-    function!("array_set_element", variadic [ANYARRAY, ANY] -> ANYARRAY, Run::Values(set_element));
+    function!("array_set_element", variadic [ANYARRAY, ANY] -> ANYARRAY, FunctionImpl::Values(set_element));
 
 /// Assigns an array slice. The arguments are the array, the new values and two bounds per dimension. An omitted bound has the type
 /// `void`.
 pub(crate) static ASSIGN_SLICE: Function =
-    function!("array_set_slice", variadic [ANYARRAY, ANY] -> ANYARRAY, Run::Values(set_slice));
+    function!("array_set_slice", variadic [ANYARRAY, ANY] -> ANYARRAY, FunctionImpl::Values(set_slice));
 
 /// Assigns into a jsonb value. The arguments are the value, the new member and the subscripts, each either an integer or text.
 pub(crate) static ASSIGN_MEMBER: Function =
-    function!("jsonb_set_element", variadic [JSONB, ANY] -> JSONB, Run::Values(set_member));
+    function!("jsonb_set_element", variadic [JSONB, ANY] -> JSONB, FunctionImpl::Values(set_member));
 
 fn set_member(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let step =
         |step: &Datum| step.as_i64().map(|n| n.to_string()).or_else(|| step.as_str().map(str::to_owned));
     let path: Vec<Option<String>> = a[2..].iter().map(step).collect();
     let begins_with_number = cx.types.get(2).is_some_and(|ty| ty.oid == SqlType::INT4.oid);
-    json::assigned(&a[0], &path, begins_with_number, &a[1])
+    json::assign_subscript(&a[0], &path, begins_with_number, &a[1])
 }
 
 fn wrong(message: &str) -> SqlError {

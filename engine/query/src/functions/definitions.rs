@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogView, CheckInfo, ConstraintTiming, Events, Exclusion, Firing, ForeignAction, ForeignKeyInfo,
-    Formula, IndexColumn, IndexInfo, Relation, Statistics, TableInfo, ViewInfo, quoted, shown_condition,
-    stored_expr,
+    CatalogSnapshot, CheckInfo, ConstraintTiming, Exclusion, ExtendedStatistics, ForeignAction,
+    ForeignKeyInfo, IndexColumn, IndexExpr, IndexInfo, Relation, TableInfo, TriggerEventSet,
+    TriggerFiringTime, ViewInfo, parse_policy_condition, quoted, stored_expr,
 };
 use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
 
 use super::SessionFunction;
 use crate::bind::Binder;
 use crate::deparse;
-use crate::deparse::{Over, Style};
+use crate::deparse::{DeparseScope, Style};
 use crate::expr::EvalCx;
 
 fn oid(d: &Datum) -> u32 {
@@ -50,13 +50,13 @@ fn of_index(cx: &EvalCx<'_>, index: u32, column: i64, pretty: bool) -> SqlResult
 /// Formats an index or partition key column as a column name, a function call or a parenthesized expression.
 pub(super) fn key(
     cx: &EvalCx<'_>,
-    view: &Arc<CatalogView>,
+    view: &Arc<CatalogSnapshot>,
     table: &TableInfo,
     part: &IndexColumn,
     pretty: bool,
 ) -> SqlResult<String> {
     match part.formula() {
-        Some(formula) => deparse::key(cx, view, Over::table(table), formula.text(), pretty),
+        Some(formula) => deparse::index_key(cx, view, DeparseScope::table(table), formula.text(), pretty),
         None => Ok(part.shown(&table.columns)),
     }
 }
@@ -64,18 +64,19 @@ pub(super) fn key(
 /// Formats the WHERE condition of a partial index.
 fn predicate(
     cx: &EvalCx<'_>,
-    view: &Arc<CatalogView>,
+    view: &Arc<CatalogSnapshot>,
     (index, table): (&IndexInfo, &TableInfo),
     pretty: bool,
 ) -> SqlResult<Option<String>> {
-    let shown = |of: &Arc<Formula>| deparse::expression(cx, view, Over::table(table), of.text(), pretty);
+    let shown =
+        |of: &Arc<IndexExpr>| deparse::expression(cx, view, DeparseScope::table(table), of.text(), pretty);
     index.predicate.as_ref().map(shown).transpose()
 }
 
 /// Formats the CREATE INDEX statement of an index.
 fn definition(
     cx: &EvalCx<'_>,
-    view: &Arc<CatalogView>,
+    view: &Arc<CatalogSnapshot>,
     index: &IndexInfo,
     (table, on): (&TableInfo, &str),
     pretty: bool,
@@ -88,7 +89,7 @@ fn definition(
             (true, false) => " DESC NULLS LAST",
         };
         let class = part.own_class().map_or_else(String::new, |class| format!(" {class}"));
-        let own = part.recollated.then(|| cx.names.collation_shown(part.ty.collation.oid)).flatten();
+        let own = part.recollated.then(|| cx.names.collation_display_name(part.ty.collation.oid)).flatten();
         let collation = own.map_or_else(String::new, |name| format!(" COLLATE {name}"));
         Ok(format!("{}{collation}{class}{order}", key(cx, view, table, part, pretty)?))
     };
@@ -145,7 +146,7 @@ fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Da
     for info in view.types() {
         let checks = info.domain().map_or(&[][..], |domain| &domain.checks);
         if let Some(check) = checks.iter().find(|check| check.oid == constraint) {
-            let over = Over::Value(info.value_type());
+            let over = DeparseScope::Value(info.value_type());
             let condition = deparse::expression(cx, &view, over, &check.condition, pretty)?;
             let valid = if check.valid { "" } else { " NOT VALID" };
             return Ok(Datum::text(format!("CHECK ({condition}){valid}")));
@@ -157,7 +158,7 @@ fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Da
 /// Formats an exclusion constraint, such as `EXCLUDE USING gist (a WITH =, b WITH &&)`.
 fn exclusion_definition(
     cx: &EvalCx<'_>,
-    view: &Arc<CatalogView>,
+    view: &Arc<CatalogSnapshot>,
     index: &IndexInfo,
     (table, of): (&TableInfo, &Exclusion),
     pretty: bool,
@@ -191,19 +192,19 @@ fn key_definition(index: &IndexInfo, table: &TableInfo) -> String {
 
 fn check_definition(
     cx: &EvalCx<'_>,
-    view: &Arc<CatalogView>,
+    view: &Arc<CatalogSnapshot>,
     table: &TableInfo,
     check: &CheckInfo,
     pretty: bool,
 ) -> SqlResult<String> {
-    let condition = deparse::expression(cx, view, Over::table(table), &check.condition, pretty)?;
+    let condition = deparse::expression(cx, view, DeparseScope::table(table), &check.condition, pretty)?;
     let alone = if check.alone { " NO INHERIT" } else { "" };
     Ok(format!("CHECK ({condition}){alone}{}", if check.valid { "" } else { " NOT VALID" }))
 }
 
 fn foreign_definition(
     cx: &EvalCx<'_>,
-    view: &CatalogView,
+    view: &CatalogSnapshot,
     table: &TableInfo,
     key: &ForeignKeyInfo,
 ) -> String {
@@ -248,26 +249,27 @@ fn of_expression(cx: &EvalCx<'_>, text: &Datum, table: u32, pretty: bool) -> Sql
     let view = cx.view()?;
     // The default of a view column cannot refer to any column.
     if let (Some(text), Some(Relation::View(of))) = (text.as_str(), view.relation(table)) {
-        let over = Over::Columns(of.oid, &of.name, &[]);
+        let over = DeparseScope::Columns(of.oid, &of.name, &[]);
         return deparse::expression(cx, &view, over, &stored_expr::from_stored(text), pretty)
             .map(Datum::text);
     }
     let (Some(text), Some(table)) = (text.as_str(), view.table(table)) else { return Ok(Datum::Null) };
-    if let Some(condition) = shown_condition(table.oid, text) {
+    if let Some(condition) = parse_policy_condition(table.oid, text) {
         return deparse::policy(cx, &view, table, &condition, pretty).map(Datum::text);
     }
     let text = stored_expr::from_stored(text);
     if table.partition_of.is_some() && (text == "DEFAULT" || text.starts_with("FOR VALUES ")) {
         return Ok(Datum::text(text));
     }
-    deparse::expression(cx, &view, Over::table(table), &text, pretty).map(Datum::text)
+    deparse::expression(cx, &view, DeparseScope::table(table), &text, pretty).map(Datum::text)
 }
 
 /// Whether row security applies to a table for the current role.
 fn is_secured(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
     let view = cx.view()?;
     let table = view.table(table);
-    Ok(table.map_or(Datum::Null, |table| Datum::Bool(view.is_secured(table, cx.ctx.role()).is_some())))
+    Ok(table
+        .map_or(Datum::Null, |table| Datum::Bool(view.row_security_applies(table, cx.ctx.role()).is_some())))
 }
 
 /// Implements `pg_get_viewdef`. A query that can no longer be bound is returned as it is stored.
@@ -317,8 +319,12 @@ fn of_statistics(cx: &EvalCx<'_>, oid: u32, whole: bool) -> SqlResult<Datum> {
     Ok(Datum::text(format!("CREATE STATISTICS {schema}.{}{kinds} ON {on} FROM {table}", quoted(&of.name))))
 }
 
-fn shown_expressions(cx: &EvalCx<'_>, view: &Arc<CatalogView>, of: &Statistics) -> SqlResult<Vec<String>> {
-    let over = Over::table(&of.table);
+fn shown_expressions(
+    cx: &EvalCx<'_>,
+    view: &Arc<CatalogSnapshot>,
+    of: &ExtendedStatistics,
+) -> SqlResult<Vec<String>> {
+    let over = DeparseScope::table(&of.table);
     of.expressions.iter().map(|text| deparse::expression(cx, view, over, text, false)).collect()
 }
 
@@ -327,16 +333,16 @@ fn relation_named(cx: &EvalCx<'_>, name: &Datum) -> SqlResult<u32> {
 }
 
 /// Implements `pg_relation_is_updatable`. Returns a bit mask: 4 for UPDATE, 8 for INSERT and 16 for DELETE.
-fn changes_of(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult<i32> {
-    let bit = |event: Events| match event {
-        Events::UPDATE => 4,
-        Events::INSERT => 8,
+fn updatable_events(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult<i32> {
+    let bit = |event: TriggerEventSet| match event {
+        TriggerEventSet::UPDATE => 4,
+        TriggerEventSet::INSERT => 8,
         _ => 16,
     };
     let view = cx.view()?;
     let mut changes = match view.relation(relation) {
         Some(Relation::Table(table)) if table.materialized.is_none() && !table.is_system() => 4 | 8 | 16,
-        Some(Relation::View(of)) => match &columns_changed(cx, of)?[..] {
+        Some(Relation::View(of)) => match &updatable_columns(cx, of)?[..] {
             [] => 0,
             columns if columns.contains(&true) => 4 | 8 | 16,
             _ => 16,
@@ -348,8 +354,9 @@ fn changes_of(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult<i32> 
         changes |= bit(rule.event);
     }
     if triggers {
-        for trigger in view.triggers_on(relation).iter().filter(|one| one.time == Firing::Instead) {
-            let all = [Events::INSERT, Events::UPDATE, Events::DELETE];
+        for trigger in view.triggers_on(relation).iter().filter(|one| one.time == TriggerFiringTime::Instead)
+        {
+            let all = [TriggerEventSet::INSERT, TriggerEventSet::UPDATE, TriggerEventSet::DELETE];
             all.iter().filter(|event| trigger.events.has(**event)).for_each(|event| changes |= bit(*event));
         }
     }
@@ -357,23 +364,23 @@ fn changes_of(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult<i32> 
 }
 
 /// Returns whether each column of a view is automatically updatable.
-fn columns_changed(cx: &EvalCx<'_>, of: &Arc<ViewInfo>) -> SqlResult<Vec<bool>> {
-    Ok(Binder::new(cx.db()?, cx.ctx, cx.view()?.clone(), &[])?.changeable(of))
+fn updatable_columns(cx: &EvalCx<'_>, of: &Arc<ViewInfo>) -> SqlResult<Vec<bool>> {
+    Ok(Binder::new(cx.db()?, cx.ctx, cx.view()?.clone(), &[])?.updatable_columns(of))
 }
 
 /// Implements `pg_column_is_updatable`. A view's column is updatable if the view is automatically updatable or rules make it so.
-fn column_changes(cx: &EvalCx<'_>, relation: u32, column: i64, triggers: bool) -> SqlResult<Datum> {
+fn column_is_updatable(cx: &EvalCx<'_>, relation: u32, column: i64, triggers: bool) -> SqlResult<Datum> {
     const NEEDED: i32 = 4 | 16;
     if column <= 0 {
         return Ok(Datum::Bool(false));
     }
     let can = match cx.view()?.relation(relation) {
         Some(Relation::View(of)) => {
-            let own = columns_changed(cx, of)?;
-            let of_rules = own.is_empty() && changes_of(cx, relation, triggers)? & NEEDED == NEEDED;
+            let own = updatable_columns(cx, of)?;
+            let of_rules = own.is_empty() && updatable_events(cx, relation, triggers)? & NEEDED == NEEDED;
             of_rules || own.get(column as usize - 1).is_some_and(|can| *can)
         }
-        _ => changes_of(cx, relation, triggers)? & NEEDED == NEEDED,
+        _ => updatable_events(cx, relation, triggers)? & NEEDED == NEEDED,
     };
     Ok(Datum::Bool(can))
 }
@@ -384,10 +391,10 @@ pub(super) static ALL: &[SessionFunction] = &[
         is_secured(cx, relation_named(cx, &a[0])?)
     }),
     function!(stable "pg_relation_is_updatable", [REGCLASS, BOOL] -> INT4, |cx, a| {
-        changes_of(cx, oid(&a[0]), a[1].is_true()).map(Datum::Int4)
+        updatable_events(cx, oid(&a[0]), a[1].is_true()).map(Datum::Int4)
     }),
     function!(stable "pg_column_is_updatable", [REGCLASS, INT2, BOOL] -> BOOL, |cx, a| {
-        column_changes(cx, oid(&a[0]), a[1].as_i64().unwrap_or(0), a[2].is_true())
+        column_is_updatable(cx, oid(&a[0]), a[1].as_i64().unwrap_or(0), a[2].is_true())
     }),
     function!(stable "pg_get_indexdef", [OID] -> TEXT, |cx, a| of_index(cx, oid(&a[0]), 0, false)),
     function!(stable "pg_get_indexdef", [OID, INT4, BOOL] -> TEXT, |cx, a| {

@@ -7,7 +7,7 @@ use sextant_values::functions::Function;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 use super::{SessionFunction, shown_acl};
-use crate::expr::{EvalCx, Wish, drawn};
+use crate::expr::{EvalCx, LargeObjectOp, drawn};
 
 fn int(datum: &Datum) -> i64 {
     datum.as_i64().unwrap_or_default()
@@ -24,7 +24,7 @@ fn bytes(datum: &Datum) -> Arc<[u8]> {
     }
 }
 
-fn ask(cx: &EvalCx<'_>, wish: Wish) -> SqlResult<Datum> {
+fn run_operation(cx: &EvalCx<'_>, wish: LargeObjectOp) -> SqlResult<Datum> {
     drawn::large_object(cx, wish)
 }
 
@@ -43,51 +43,51 @@ fn refuse_file<T>() -> SqlResult<T> {
 
 /// Formats a large object's stored ACL with role names.
 fn shown(cx: &EvalCx<'_>, acl: &Datum) -> SqlResult<Datum> {
-    let acl = acl.as_str().and_then(Acl::of_stored);
+    let acl = acl.as_str().and_then(Acl::from_stored);
     Ok(acl.map_or(Datum::Null, |acl| cx.view().map_or(Datum::Null, |view| shown_acl(cx, &view, &acl))))
 }
 
 pub(super) static ALL: &[SessionFunction] = &[
-    function!(volatile "lo_creat", [INT4] -> OID, |cx, _| ask(cx, Wish::Create(0))),
-    function!(volatile "lo_create", [OID] -> OID, |cx, a| ask(cx, Wish::Create(oid(&a[0])))),
+    function!(volatile "lo_creat", [INT4] -> OID, |cx, _| run_operation(cx, LargeObjectOp::Create(0))),
+    function!(volatile "lo_create", [OID] -> OID, |cx, a| run_operation(cx, LargeObjectOp::Create(oid(&a[0])))),
     function!(volatile "lo_from_bytea", [OID, BYTEA] -> OID, |cx, a| {
-        ask(cx, Wish::CreateOf(oid(&a[0]), bytes(&a[1])))
+        run_operation(cx, LargeObjectOp::FromBytea(oid(&a[0]), bytes(&a[1])))
     }),
-    function!(volatile "lo_unlink", [OID] -> INT4, |cx, a| ask(cx, Wish::Unlink(oid(&a[0])))),
+    function!(volatile "lo_unlink", [OID] -> INT4, |cx, a| run_operation(cx, LargeObjectOp::Unlink(oid(&a[0])))),
     function!(volatile "lo_open", [OID, INT4] -> INT4, |cx, a| {
-        ask(cx, Wish::Open(oid(&a[0]), int(&a[1]) as i32))
+        run_operation(cx, LargeObjectOp::Open(oid(&a[0]), int(&a[1]) as i32))
     }),
-    function!(volatile "lo_close", [INT4] -> INT4, |cx, a| ask(cx, Wish::Close(int(&a[0]) as i32))),
+    function!(volatile "lo_close", [INT4] -> INT4, |cx, a| run_operation(cx, LargeObjectOp::Close(int(&a[0]) as i32))),
     function!(volatile "loread", [INT4, INT4] -> BYTEA, |cx, a| {
-        ask(cx, Wish::Read(int(&a[0]) as i32, int(&a[1]) as i32))
+        run_operation(cx, LargeObjectOp::Read(int(&a[0]) as i32, int(&a[1]) as i32))
     }),
     function!(volatile "lowrite", [INT4, BYTEA] -> INT4, |cx, a| {
-        ask(cx, Wish::Write(int(&a[0]) as i32, bytes(&a[1])))
+        run_operation(cx, LargeObjectOp::Write(int(&a[0]) as i32, bytes(&a[1])))
     }),
     function!(volatile "lo_lseek", [INT4, INT4, INT4] -> INT4, |cx, a| {
-        short(&ask(cx, Wish::Seek(int(&a[0]) as i32, int(&a[1]), int(&a[2]) as i32))?)
+        short(&run_operation(cx, LargeObjectOp::Seek(int(&a[0]) as i32, int(&a[1]), int(&a[2]) as i32))?)
     }),
     function!(volatile "lo_lseek64", [INT4, INT8, INT4] -> INT8, |cx, a| {
-        ask(cx, Wish::Seek(int(&a[0]) as i32, int(&a[1]), int(&a[2]) as i32))
+        run_operation(cx, LargeObjectOp::Seek(int(&a[0]) as i32, int(&a[1]), int(&a[2]) as i32))
     }),
-    function!(volatile "lo_tell", [INT4] -> INT4, |cx, a| short(&ask(cx, Wish::Tell(int(&a[0]) as i32))?)),
-    function!(volatile "lo_tell64", [INT4] -> INT8, |cx, a| ask(cx, Wish::Tell(int(&a[0]) as i32))),
+    function!(volatile "lo_tell", [INT4] -> INT4, |cx, a| short(&run_operation(cx, LargeObjectOp::Tell(int(&a[0]) as i32))?)),
+    function!(volatile "lo_tell64", [INT4] -> INT8, |cx, a| run_operation(cx, LargeObjectOp::Tell(int(&a[0]) as i32))),
     function!(volatile "lo_truncate", [INT4, INT4] -> INT4, |cx, a| {
-        ask(cx, Wish::Truncate(int(&a[0]) as i32, int(&a[1])))
+        run_operation(cx, LargeObjectOp::Truncate(int(&a[0]) as i32, int(&a[1])))
     }),
     function!(volatile "lo_truncate64", [INT4, INT8] -> INT4, |cx, a| {
-        ask(cx, Wish::Truncate(int(&a[0]) as i32, int(&a[1])))
+        run_operation(cx, LargeObjectOp::Truncate(int(&a[0]) as i32, int(&a[1])))
     }),
-    function!(volatile "lo_get", [OID] -> BYTEA, |cx, a| ask(cx, Wish::Get(oid(&a[0]), 0, -1))),
+    function!(volatile "lo_get", [OID] -> BYTEA, |cx, a| run_operation(cx, LargeObjectOp::Get(oid(&a[0]), 0, -1))),
     function!(volatile "lo_get", [OID, INT8, INT4] -> BYTEA, |cx, a| match int(&a[2]) {
         count if count < 0 => {
             let message = "requested length cannot be negative";
             Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message))
         }
-        count => ask(cx, Wish::Get(oid(&a[0]), int(&a[1]), count)),
+        count => run_operation(cx, LargeObjectOp::Get(oid(&a[0]), int(&a[1]), count)),
     }),
     function!(volatile "lo_put", [OID, INT8, BYTEA] -> VOID, |cx, a| {
-        ask(cx, Wish::Put(oid(&a[0]), int(&a[1]), bytes(&a[2])))
+        run_operation(cx, LargeObjectOp::Put(oid(&a[0]), int(&a[1]), bytes(&a[2])))
     }),
     function!(volatile "lo_import", [TEXT] -> OID, |_, _| refuse_file()),
     function!(volatile "lo_import", [TEXT, OID] -> OID, |_, _| refuse_file()),

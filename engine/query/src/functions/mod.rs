@@ -25,8 +25,8 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 pub(crate) use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE};
-pub use privileges::may_stop;
-pub(crate) use privileges::shown as shown_acl;
+pub use privileges::check_may_signal_session;
+pub(crate) use privileges::format_acl as shown_acl;
 pub use routines::body as routine_body;
 pub(crate) use sequences::{IS_CALLED, LAST_VALUE};
 pub(crate) use sextant_values::cast::common_type;
@@ -35,8 +35,8 @@ use sextant_values::functions::{Body, RowsFunction};
 use sextant_values::{
     Datum, SqlError, SqlResult, SqlType, function, functions, like, matches, oids, sqlstate,
 };
-pub(crate) use standard::is_of_standard;
-pub(crate) use transactions::{FIRST_MULTI_ID, frozen_id};
+pub(crate) use standard::is_information_schema_function;
+pub(crate) use transactions::{FIRST_MULTIXACT_ID, frozen_id};
 
 use crate::expr::EvalCx;
 
@@ -46,12 +46,12 @@ type SessionFunction = functions::Function<SessionBody>;
 
 /// The implementation of a built-in function: either pure or dependent on the session.
 #[derive(Debug, Clone, Copy)]
-pub enum Run {
+pub enum FunctionImpl {
     Values(Body),
     Session(SessionBody),
 }
 
-impl Run {
+impl FunctionImpl {
     #[inline]
     pub(crate) fn call(
         self,
@@ -60,20 +60,20 @@ impl Run {
         args: &[Datum],
     ) -> SqlResult<Datum> {
         match self {
-            Run::Values(run) => {
+            FunctionImpl::Values(run) => {
                 run(&functions::Call { formatting: cx.formatting(), types, result, declared: None }, args)
             }
-            Run::Session(run) => run(cx, args),
+            FunctionImpl::Session(run) => run(cx, args),
         }
     }
 }
 
 /// A built-in scalar function or operator.
-pub type Function = functions::Function<Run>;
+pub type Function = functions::Function<FunctionImpl>;
 
 /// The overloads of each function name, in declaration order.
 static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|| {
-    let values = functions::all().map(|f| f.with_body(Run::Values(f.run)));
+    let values = functions::all().map(|f| f.with_body(FunctionImpl::Values(f.run)));
     let session = system::ALL
         .iter()
         .chain(sequences::ALL)
@@ -81,7 +81,7 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|
         .chain(definitions::ALL)
         .chain(relations::ALL)
         .chain(privileges::ALL)
-        .chain(privileges::ABOUT.iter().chain(privileges::ABOUT_COLUMNS).flatten())
+        .chain(privileges::HAS_OBJECT_PRIVILEGE.iter().chain(privileges::HAS_COLUMN_PRIVILEGE).flatten())
         .chain(replication::ALL)
         .chain(server::ALL)
         .chain(counters::ALL)
@@ -93,14 +93,14 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|
     let session =
         session.chain(session::ALL).chain(advisory::ALL.iter().flatten()).chain(advisory::UNLOCK_ALL);
     let mut by_name: HashMap<_, Vec<Function>> = HashMap::new();
-    for f in values.chain(session.map(|f| f.with_body(Run::Session(f.run)))) {
+    for f in values.chain(session.map(|f| f.with_body(FunctionImpl::Session(f.run)))) {
         by_name.entry(f.name).or_default().push(f);
     }
     by_name
 });
 
 /// Resolves a call to a built-in function or operator by name and argument types.
-pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, Run>, Unresolved> {
+pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, FunctionImpl>, Unresolved> {
     let named = || BY_NAME.get(name).into_iter().flatten();
     match resolve(named(), given) {
         // An untyped literal is never resolved to `hstore` or `xid` if that makes the call ambiguous.
@@ -123,7 +123,7 @@ static ROWS_BY_NAME: LazyLock<HashMap<&'static str, Vec<functions::Function<&'st
     });
 
 /// Resolves a call to a built-in set-returning function.
-pub(crate) fn find_rows(
+pub(crate) fn find_set_returning(
     name: &str,
     given: &[SqlType],
 ) -> Result<Resolved<'static, &'static RowsFunction>, Unresolved> {
@@ -131,7 +131,7 @@ pub(crate) fn find_rows(
 }
 
 /// Whether a built-in set-returning function has this name.
-pub(crate) fn gives_rows(name: &str) -> bool {
+pub(crate) fn is_set_returning(name: &str) -> bool {
     ROWS_BY_NAME.contains_key(name)
 }
 
@@ -141,7 +141,7 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Function> {
 }
 
 /// Whether a function or operator has an overload that takes exactly two arguments of type `ty`.
-pub(crate) fn pairs(name: &str, ty: SqlType) -> bool {
+pub(crate) fn has_binary_overload(name: &str, ty: SqlType) -> bool {
     let is_it = |f: &Function| f.args.len() == 2 && f.args.iter().all(|arg| arg.oid == ty.oid);
     BY_NAME.get(name).into_iter().flatten().any(is_it)
 }
@@ -159,7 +159,7 @@ pub(crate) static SUBSCRIPT: LazyLock<Function> = LazyLock::new(|| of_values(&fu
 pub(crate) static SLICE: LazyLock<Function> = LazyLock::new(|| of_values(&functions::SLICE));
 
 fn of_values(function: &functions::Function<Body>) -> Function {
-    function.with_body(Run::Values(function.run))
+    function.with_body(FunctionImpl::Values(function.run))
 }
 
 /// Returns the undefined-function error (42883). `given` is the formatted list of argument types.
@@ -171,13 +171,13 @@ pub(crate) fn undefined(name: &str, given: &str) -> SqlError {
 }
 
 pub(crate) static LIKE: Function =
-    function!("~~", [TEXT, TEXT] -> BOOL, Run::Values(|_, a| run_like(a, false)));
+    function!("~~", [TEXT, TEXT] -> BOOL, FunctionImpl::Values(|_, a| run_like(a, false)));
 pub(crate) static ILIKE: Function =
-    function!("~~*", [TEXT, TEXT] -> BOOL, Run::Values(|_, a| run_like(a, true)));
+    function!("~~*", [TEXT, TEXT] -> BOOL, FunctionImpl::Values(|_, a| run_like(a, true)));
 pub(crate) static MATCH: Function =
-    function!("~", [TEXT, TEXT] -> BOOL, Run::Values(|_, a| run_matches(a, false)));
+    function!("~", [TEXT, TEXT] -> BOOL, FunctionImpl::Values(|_, a| run_matches(a, false)));
 pub(crate) static MATCH_ANY_CASE: Function =
-    function!("~*", [TEXT, TEXT] -> BOOL, Run::Values(|_, a| run_matches(a, true)));
+    function!("~*", [TEXT, TEXT] -> BOOL, FunctionImpl::Values(|_, a| run_matches(a, true)));
 
 fn run_like(a: &[Datum], ignore_case: bool) -> SqlResult<Datum> {
     let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();

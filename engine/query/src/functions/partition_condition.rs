@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogView, Limit, PartitionBound, Partitioning, TableInfo};
+use sextant_catalog::{CatalogSnapshot, PartitionBound, Partitioning, RangeLimit, TableInfo};
 use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::definitions::key;
@@ -10,16 +10,20 @@ use crate::deparse::constant;
 use crate::expr::EvalCx;
 
 /// Formats the constraint of a partition. Returns `None` for other tables and for multi-column range keys.
-pub(super) fn of_partition(
+pub(super) fn partition_constraint(
     cx: &EvalCx<'_>,
-    view: &Arc<CatalogView>,
+    view: &Arc<CatalogSnapshot>,
     table: &TableInfo,
 ) -> SqlResult<Option<String>> {
     Ok(conditions(cx, view, table)?.map(|conditions| joined(&conditions)))
 }
 
 /// Returns the parenthesized conjuncts of a partition's constraint, starting with those of its ancestors.
-fn conditions(cx: &EvalCx<'_>, view: &Arc<CatalogView>, table: &TableInfo) -> SqlResult<Option<Vec<String>>> {
+fn conditions(
+    cx: &EvalCx<'_>,
+    view: &Arc<CatalogSnapshot>,
+    table: &TableInfo,
+) -> SqlResult<Option<Vec<String>>> {
     let Some(of) = &table.partition_of else { return Ok(None) };
     let Some(parent) = view.table(of.parent) else { return Ok(None) };
     let Some(by) = &parent.partitioning else { return Ok(None) };
@@ -56,7 +60,7 @@ fn joined(conditions: &[String]) -> String {
 /// A single-column partition key.
 struct Key<'a> {
     cx: &'a EvalCx<'a>,
-    view: &'a Arc<CatalogView>,
+    view: &'a Arc<CatalogSnapshot>,
     name: &'a str,
     ty: SqlType,
 }
@@ -92,8 +96,8 @@ impl Key<'_> {
     fn between(&self, bound: &PartitionBound, by: &Partitioning) -> Option<Vec<String>> {
         let PartitionBound::Range(from, to) = bound else { return None };
         let ([from], [to], 1) = (&from[..], &to[..], by.keys.len()) else { return None };
-        let end = |limit: &Limit, operator: &str| match limit {
-            Limit::At(value) => Some(format!("({} {operator} {})", self.name, self.literal(value))),
+        let end = |limit: &RangeLimit, operator: &str| match limit {
+            RangeLimit::At(value) => Some(format!("({} {operator} {})", self.name, self.literal(value))),
             _ => None,
         };
         Some(end(from, ">=").into_iter().chain(end(to, "<")).collect())

@@ -1,7 +1,8 @@
 //! Privilege inquiry functions, such as `has_table_privilege`, and the functions of `aclitem`, which Sextant represents as text.
 
 use sextant_catalog::{
-    Acl, CatalogView, Commented, EVERYBODY, Given, Kind, Language, Relation, Rights, SUPERUSER,
+    Acl, AclItem, AclObjectKind, CatalogSnapshot, Language, ObjectAddress, PUBLIC_GRANTEE, PrivilegeSet,
+    Relation, SUPERUSER,
 };
 use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
@@ -26,25 +27,25 @@ fn undefined(what: &str, name: &str) -> SqlError {
 }
 
 /// Resolves the role argument, given by name or OID. Defaults to the current role.
-fn role(cx: &EvalCx<'_>, view: &CatalogView, given: Option<&Datum>) -> SqlResult<u32> {
+fn role(cx: &EvalCx<'_>, view: &CatalogSnapshot, given: Option<&Datum>) -> SqlResult<u32> {
     match given {
         None => Ok(cx.ctx.role()),
-        Some(Datum::Text(name)) if &**name == "public" => Ok(EVERYBODY),
+        Some(Datum::Text(name)) if &**name == "public" => Ok(PUBLIC_GRANTEE),
         Some(Datum::Text(name)) => cx.ctx.role_named(view, name),
         Some(number) => Ok(oid(number)),
     }
 }
 
 /// Parses a comma-separated privilege list into the plain privileges and those WITH GRANT OPTION.
-fn wanted(list: &str, all: Rights) -> SqlResult<(Rights, Rights)> {
-    let (mut plain, mut options) = (Rights::NONE, Rights::NONE);
+fn parse_privilege_list(list: &str, all: PrivilegeSet) -> SqlResult<(PrivilegeSet, PrivilegeSet)> {
+    let (mut plain, mut options) = (PrivilegeSet::NONE, PrivilegeSet::NONE);
     for word in list.split(',').map(str::trim) {
         let upper = word.to_ascii_uppercase();
         let (name, option) = match upper.strip_suffix(" WITH GRANT OPTION") {
             Some(name) => (name, true),
             None => (upper.as_str(), false),
         };
-        let right = Rights::named(name).filter(|right| all.has(*right)).ok_or_else(|| {
+        let right = PrivilegeSet::named(name).filter(|right| all.has(*right)).ok_or_else(|| {
             let message = format!("unrecognized privilege type: \"{word}\"");
             SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
         })?;
@@ -57,23 +58,29 @@ fn wanted(list: &str, all: Rights) -> SqlResult<(Rights, Rights)> {
 }
 
 /// Whether a role has any of these privileges or grant options on an object.
-fn has(view: &CatalogView, role: u32, on: Commented, (plain, options): (Rights, Rights)) -> bool {
-    !(view.rights(role, on) & plain).is_empty() || !(view.rights_to_give(role, on) & options).is_empty()
+fn has(
+    view: &CatalogSnapshot,
+    role: u32,
+    on: ObjectAddress,
+    (plain, options): (PrivilegeSet, PrivilegeSet),
+) -> bool {
+    !(view.privileges_on(role, on) & plain).is_empty()
+        || !(view.grantable_privileges(role, on) & options).is_empty()
 }
 
 /// Looks up an object by name or OID. An unknown name is an error, and an unknown OID returns `None`.
-type Find = fn(&EvalCx<'_>, &CatalogView, &Datum) -> SqlResult<Option<Commented>>;
+type Find = fn(&EvalCx<'_>, &CatalogSnapshot, &Datum) -> SqlResult<Option<ObjectAddress>>;
 
 fn has_privilege(
     cx: &EvalCx<'_>,
-    (of, kind, find): (Option<&Datum>, Kind, Find),
+    (of, kind, find): (Option<&Datum>, AclObjectKind, Find),
     object: &Datum,
     rights: &Datum,
 ) -> SqlResult<Datum> {
     let view = cx.view()?;
     let role = role(cx, &view, of)?;
     let found = find(cx, &view, object)?;
-    let wanted = wanted(text(rights), kind.rights())?;
+    let wanted = parse_privilege_list(text(rights), kind.all_privileges())?;
     Ok(found.map_or(Datum::Null, |on| Datum::Bool(has(&view, role, on, wanted))))
 }
 
@@ -84,46 +91,46 @@ fn named(cx: &EvalCx<'_>, ty: SqlType, object: &Datum) -> SqlResult<u32> {
     }
 }
 
-fn relation(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+fn relation(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     let oid = named(cx, SqlType::REGCLASS, object)?;
     let is_there = view.relation(oid).is_some() || crate::system::all().any(|system| system.oid == oid);
-    Ok(is_there.then_some(Commented::Relation(oid, 0)))
+    Ok(is_there.then_some(ObjectAddress::Relation(oid, 0)))
 }
 
-fn sequence(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+fn sequence(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     let Some(on) = relation(cx, view, object)? else { return Ok(None) };
-    match view.relation(on.place().1) {
+    match view.relation(on.object_key().1) {
         Some(Relation::Sequence(_)) => Ok(Some(on)),
         _ => {
-            let message = format!("\"{}\" is not a sequence", view.called(on).1);
+            let message = format!("\"{}\" is not a sequence", view.kind_and_name(on).1);
             Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
         }
     }
 }
 
-fn schema(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+fn schema(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     let oid = match object {
         Datum::Text(name) => view.namespace(cx.ctx.schema(name)).ok_or_else(|| {
             SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{name}\" does not exist"))
         })?,
         number => oid(number),
     };
-    Ok(view.namespace_name(oid).map(|_| Commented::Schema(oid)))
+    Ok(view.namespace_name(oid).map(|_| ObjectAddress::Schema(oid)))
 }
 
-fn routine(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+fn routine(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     let oid = named(cx, SqlType::REGPROCEDURE, object)?;
     let is_there = view.routine(oid).is_some() || crate::system::procedures::by_oid(oid).is_some();
-    Ok(is_there.then_some(Commented::Routine(oid)))
+    Ok(is_there.then_some(ObjectAddress::Routine(oid)))
 }
 
-fn of_type(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+fn of_type(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     let oid = named(cx, SqlType::REGTYPE, object)?;
     let is_there = view.type_info(oid).is_some() || SqlType::from_stored_oid(oid).is_some();
-    Ok(is_there.then_some(Commented::Type(oid)))
+    Ok(is_there.then_some(ObjectAddress::Type(oid)))
 }
 
-fn language(_: &EvalCx<'_>, _: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+fn language(_: &EvalCx<'_>, _: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     const INTERNAL: u32 = 12;
     let oid = match object {
         Datum::Text(name) if &**name == "internal" => INTERNAL,
@@ -131,19 +138,19 @@ fn language(_: &EvalCx<'_>, _: &CatalogView, object: &Datum) -> SqlResult<Option
         number => oid(number),
     };
     let is_there = oid == INTERNAL || Language::of_oid(oid).is_some();
-    Ok(is_there.then_some(Commented::Language(oid)))
+    Ok(is_there.then_some(ObjectAddress::Language(oid)))
 }
 
-fn database(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+fn database(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     match object {
         Datum::Text(name) => {
             let found = cx.ctx.database_named(view, name).ok_or_else(|| undefined_database(name))?;
-            Ok(Some(Commented::Database(found)))
+            Ok(Some(ObjectAddress::Database(found)))
         }
         number => {
             let number = oid(number);
             let is_there = number == view.own_database() || view.database(number).is_some();
-            Ok(is_there.then_some(Commented::Database(number)))
+            Ok(is_there.then_some(ObjectAddress::Database(number)))
         }
     }
 }
@@ -164,12 +171,12 @@ fn has_on_tablespace(
         Datum::Text(_) => true,
         number => matches!(oid(number), 1663 | 1664),
     };
-    wanted(text(rights), Rights::CREATE)?;
+    parse_privilege_list(text(rights), PrivilegeSet::CREATE)?;
     Ok(if is_there { Datum::Bool(view.inherits(role, SUPERUSER)) } else { Datum::Null })
 }
 
 /// The lookup for object kinds that Sextant does not have, which never finds anything.
-fn none(what: &'static str, object: &Datum) -> SqlResult<Option<Commented>> {
+fn none(what: &'static str, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     match object {
         Datum::Text(name) => Err(undefined(what, name)),
         _ => Ok(None),
@@ -186,7 +193,7 @@ fn has_on_column(
     let view = cx.view()?;
     let role = role(cx, &view, of)?;
     let Some(on) = relation(cx, &view, table)? else { return Ok(Datum::Null) };
-    let oid = on.place().1;
+    let oid = on.object_key().1;
     let columns = view.relation(oid).map_or(&[][..], Relation::columns);
     let live = |n: &usize| columns.get(*n).is_some_and(|column| !column.dropped);
     let n = match column {
@@ -194,15 +201,15 @@ fn has_on_column(
             let found = columns.iter().position(|column| !column.dropped && column.name == **name);
             Some(found.ok_or_else(|| {
                 let message =
-                    format!("column \"{name}\" of relation \"{}\" does not exist", view.called(on).1);
+                    format!("column \"{name}\" of relation \"{}\" does not exist", view.kind_and_name(on).1);
                 SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
             })?)
         }
         number => number.as_i64().and_then(|n| usize::try_from(n - 1).ok()).filter(live),
     };
-    let wanted = wanted(text(rights), Kind::Column.rights())?;
+    let wanted = parse_privilege_list(text(rights), AclObjectKind::Column.all_privileges())?;
     let Some(n) = n else { return Ok(Datum::Null) };
-    let own = Commented::Relation(oid, n as i32 + 1);
+    let own = ObjectAddress::Relation(oid, n as i32 + 1);
     Ok(Datum::Bool(has(&view, role, on, wanted) || has(&view, role, own, wanted)))
 }
 
@@ -211,10 +218,10 @@ fn has_on_any(cx: &EvalCx<'_>, of: Option<&Datum>, table: &Datum, rights: &Datum
     let view = cx.view()?;
     let role = role(cx, &view, of)?;
     let found = relation(cx, &view, table)?;
-    let wanted = wanted(text(rights), Kind::Column.rights())?;
+    let wanted = parse_privilege_list(text(rights), AclObjectKind::Column.all_privileges())?;
     let Some(on) = found else { return Ok(Datum::Null) };
-    let oid = on.place().1;
-    let mut columns = view.columns_given(oid).map(|column| Commented::Relation(oid, column));
+    let oid = on.object_key().1;
+    let mut columns = view.columns_with_acl(oid).map(|column| ObjectAddress::Relation(oid, column));
     Ok(Datum::Bool(has(&view, role, on, wanted) || columns.any(|on| has(&view, role, on, wanted))))
 }
 
@@ -255,7 +262,7 @@ fn has_role(cx: &EvalCx<'_>, of: Option<&Datum>, other: &Datum, how: &Datum) -> 
     Ok(Datum::Bool(is_any))
 }
 
-fn role_of(cx: &EvalCx<'_>, view: &CatalogView, given: &Datum) -> SqlResult<u32> {
+fn role_of(cx: &EvalCx<'_>, view: &CatalogSnapshot, given: &Datum) -> SqlResult<u32> {
     match given {
         Datum::Text(name) => cx.ctx.role_named(view, name),
         number => Ok(oid(number)),
@@ -267,15 +274,15 @@ fn role_of(cx: &EvalCx<'_>, view: &CatalogView, given: &Datum) -> SqlResult<u32>
 pub(super) fn may_signal(cx: &EvalCx<'_>, pid: i32, verb: &str) -> SqlResult<()> {
     let sessions = cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
     match sessions.iter().find(|session| session.pid == pid) {
-        Some(session) => may_stop(cx.ctx, &*cx.view()?, session, verb),
+        Some(session) => check_may_signal_session(cx.ctx, &*cx.view()?, session, verb),
         None => Ok(()),
     }
 }
 
 /// Checks that the current role may cancel or terminate `session`, and fails with 42501 otherwise.
-pub fn may_stop(
+pub fn check_may_signal_session(
     ctx: &SessionContext,
-    view: &CatalogView,
+    view: &CatalogSnapshot,
     session: &SessionState,
     verb: &str,
 ) -> SqlResult<()> {
@@ -297,32 +304,33 @@ pub fn may_stop(
 }
 
 /// Formats an [`Acl`] as a text array, using the role names that the session sees.
-pub(crate) fn shown(cx: &EvalCx<'_>, view: &CatalogView, acl: &Acl) -> Datum {
+pub(crate) fn format_acl(cx: &EvalCx<'_>, view: &CatalogSnapshot, acl: &Acl) -> Datum {
     let name = |role: u32| match view.role(role).is_some() {
-        true => cx.ctx.role_shown(view, role).into_owned(),
+        true => cx.ctx.role_display_name(view, role).into_owned(),
         false => role.to_string(),
     };
-    let items = acl.0.iter().map(|given| Datum::text(given.shown(name))).collect();
+    let items = acl.0.iter().map(|given| Datum::text(given.to_text(name))).collect();
     Datum::array(Array::of(SqlType::TEXT, items))
 }
 
 fn acl_default(cx: &EvalCx<'_>, kind: &Datum, owner: &Datum) -> SqlResult<Datum> {
     let kind = text(kind);
     let view = cx.view()?;
-    match (Kind::of_letter(kind), kind) {
-        (Some(kind), _) => Ok(shown(cx, &view, &Acl::usual(kind, oid(owner)))),
+    match (AclObjectKind::from_letter(kind), kind) {
+        (Some(kind), _) => Ok(format_acl(cx, &view, &Acl::default_for(kind, oid(owner)))),
         // Tablespaces, foreign-data wrappers and parameters have no ACLs in Sextant.
-        (None, "t" | "F" | "p") => Ok(shown(cx, &view, &Acl::default())),
+        (None, "t" | "F" | "p") => Ok(format_acl(cx, &view, &Acl::default())),
         (None, _) => Err(SqlError::internal(format!("unrecognized object type abbreviation: {kind}"))),
     }
 }
 
 fn make_item(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    let (rights, _) = wanted(text(&a[2]), !Rights::NONE)?;
-    let options = if a[3].is_true() { rights } else { Rights::NONE };
-    let given = Given { to: oid(&a[0]), by: oid(&a[1]), rights, options };
+    let (rights, _) = parse_privilege_list(text(&a[2]), !PrivilegeSet::NONE)?;
+    let options = if a[3].is_true() { rights } else { PrivilegeSet::NONE };
+    let given =
+        AclItem { grantee: oid(&a[0]), grantor: oid(&a[1]), privileges: rights, grant_options: options };
     let view = cx.view()?;
-    Ok(Datum::text(given.shown(|role| cx.ctx.role_shown(&view, role).into_owned())))
+    Ok(Datum::text(given.to_text(|role| cx.ctx.role_display_name(&view, role).into_owned())))
 }
 
 /// Declares all overloads of a `has_*_privilege` function: an optional role and an object, each by name or OID.
@@ -338,11 +346,11 @@ macro_rules! about {
         ]
     };
     ($name:literal, $kind:ident, $find:expr) => {
-        about!($name, |cx, of, object, rights| has_privilege(cx, (of, Kind::$kind, $find), object, rights))
+        about!($name, |cx, of, object, rights| has_privilege(cx, (of, AclObjectKind::$kind, $find), object, rights))
     };
 }
 
-pub(super) static ABOUT: &[[SessionFunction; 6]] = &[
+pub(super) static HAS_OBJECT_PRIVILEGE: &[[SessionFunction; 6]] = &[
     about!("has_table_privilege", Table, relation),
     about!("has_sequence_privilege", Sequence, sequence),
     about!("has_schema_privilege", Schema, schema),
@@ -384,7 +392,7 @@ macro_rules! about_column {
     };
 }
 
-pub(super) static ABOUT_COLUMNS: &[[SessionFunction; 6]] = &[about_column!(TEXT), about_column!(INT2)];
+pub(super) static HAS_COLUMN_PRIVILEGE: &[[SessionFunction; 6]] = &[about_column!(TEXT), about_column!(INT2)];
 
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "has_parameter_privilege", [NAME, TEXT, TEXT] -> BOOL, |cx, a| {

@@ -4,7 +4,7 @@ use sextant_catalog::{AccessMethod, IndexInfo, Relation, quoted};
 use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
 
 use super::SessionFunction;
-use super::partition_condition::of_partition;
+use super::partition_condition::partition_constraint;
 use crate::deparse;
 use crate::deparse::Style;
 use crate::expr::EvalCx;
@@ -15,7 +15,7 @@ fn oid(d: &Datum) -> u32 {
 
 /// Implements `pg_partition_root`, which returns the topmost ancestor of a partition.
 fn partition_root(cx: &EvalCx<'_>, relation: u32) -> SqlResult<Datum> {
-    Ok(cx.view()?.line_of(relation).last().map_or(Datum::Null, |root| Datum::Oid(*root)))
+    Ok(cx.view()?.partition_ancestors(relation).last().map_or(Datum::Null, |root| Datum::Oid(*root)))
 }
 
 /// Implements `pg_get_ruledef`. A view's `_RETURN` rule has the view's OID.
@@ -92,7 +92,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_get_partition_constraintdef", [OID] -> TEXT, |cx, a| {
         let view = cx.view()?;
         let Some(table) = view.table(oid(&a[0])) else { return Ok(Datum::Null) };
-        Ok(of_partition(cx, &view, table)?.map_or(Datum::Null, Datum::text))
+        Ok(partition_constraint(cx, &view, table)?.map_or(Datum::Null, Datum::text))
     }),
     function!(stable "pg_index_column_has_property", [REGCLASS, INT4, TEXT] -> BOOL, |cx, a| {
         let view = cx.view()?;

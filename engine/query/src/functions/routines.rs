@@ -1,7 +1,8 @@
 //! Functions that print the definitions of routines and triggers as PostgreSQL does, such as `pg_get_functiondef()`.
 
 use sextant_catalog::{
-    Body, DeclaredType, Events, Firing, Names, RoutineInfo, TriggerInfo, Way, quoted, stored_expr,
+    DeclaredType, NameResolver, ParameterMode, RoutineBody, RoutineInfo, TriggerEventSet, TriggerFiringTime,
+    TriggerInfo, quoted, stored_expr,
 };
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCatalog, function, sqlstate};
@@ -17,26 +18,26 @@ fn literal(text: &str) -> String {
     format!("'{}'", text.replace('\'', "''"))
 }
 
-fn type_name(names: &Names<'_>, of: DeclaredType) -> String {
+fn type_name(names: &NameResolver<'_>, of: DeclaredType) -> String {
     names.object_name(SqlType::REGTYPE, of.oid).unwrap_or_else(|| of.ty.name().to_owned())
 }
 
 /// Formats a routine's parameter list, without the columns of RETURNS TABLE.
-pub(crate) fn arguments(names: &Names<'_>, routine: &RoutineInfo, defaults: bool) -> String {
+pub(crate) fn arguments(names: &NameResolver<'_>, routine: &RoutineInfo, defaults: bool) -> String {
     let one = |parameter: &sextant_catalog::Parameter| {
         let way = match parameter.way {
-            Way::In if routine.is_procedure => "IN ",
-            Way::In | Way::Table => "",
-            Way::Out => "OUT ",
-            Way::Both => "INOUT ",
-            Way::Variadic => "VARIADIC ",
+            ParameterMode::In if routine.is_procedure => "IN ",
+            ParameterMode::In | ParameterMode::Table => "",
+            ParameterMode::Out => "OUT ",
+            ParameterMode::Both => "INOUT ",
+            ParameterMode::Variadic => "VARIADIC ",
         };
         let name = parameter.name.as_ref().map(|name| quoted(name) + " ").unwrap_or_default();
         let default = parameter.default.as_ref().filter(|_| defaults);
         let default = default.map(|text| format!(" DEFAULT {}", shown_text(names, text)));
         format!("{way}{name}{}{}", type_name(names, parameter.of), default.unwrap_or_default())
     };
-    let all = routine.parameters.iter().filter(|parameter| parameter.way != Way::Table);
+    let all = routine.parameters.iter().filter(|parameter| parameter.way != ParameterMode::Table);
     let mut all: Vec<String> = all.map(one).collect();
     let direct = routine.aggregate().and_then(|of| of.direct);
     let Some((count, _)) = direct.filter(|(count, _)| *count <= all.len()) else { return all.join(", ") };
@@ -46,17 +47,17 @@ pub(crate) fn arguments(names: &Names<'_>, routine: &RoutineInfo, defaults: bool
 }
 
 /// Formats a stored expression with the current names of the objects that it references.
-fn shown_text(names: &Names<'_>, text: &str) -> String {
+fn shown_text(names: &NameResolver<'_>, text: &str) -> String {
     let Ok(mut expr) = stored_expr::expression(text) else { return text.to_owned() };
     stored_expr::with_names(&mut expr, names);
     expr.to_string()
 }
 
-pub(crate) fn result(names: &Names<'_>, routine: &RoutineInfo) -> Option<String> {
+pub(crate) fn result(names: &NameResolver<'_>, routine: &RoutineInfo) -> Option<String> {
     if routine.is_procedure {
         return None;
     }
-    let table: Vec<_> = routine.parameters.iter().filter(|one| one.way == Way::Table).collect();
+    let table: Vec<_> = routine.parameters.iter().filter(|one| one.way == ParameterMode::Table).collect();
     if !table.is_empty() {
         let column = |one: &&sextant_catalog::Parameter| {
             let name = one.name.as_deref().unwrap_or_default();
@@ -121,17 +122,20 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
         text += &format!(" SET {} TO {value}\n", quoted(name));
     }
     match &routine.body {
-        Body::Text(source) => {
+        RoutineBody::Text(source) => {
             let mut tag = word.to_lowercase();
             while source.contains(&format!("${tag}$")) {
                 tag.push('x');
             }
             text += &format!("AS ${tag}${source}${tag}$\n");
         }
-        Body::Statements(..) => {
+        RoutineBody::Statements(..) => {
             text += &(crate::deparse::body(cx, &cx.view()?, routine)?.unwrap_or_default() + "\n");
         }
-        Body::Aggregate(_) | Body::Operator(_) | Body::Cast(_) | Body::Rule(_) => {
+        RoutineBody::Aggregate(_)
+        | RoutineBody::Operator(_)
+        | RoutineBody::Cast(_)
+        | RoutineBody::Rule(_) => {
             let message = format!("\"{}\" is an aggregate function", routine.name);
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
@@ -140,8 +144,8 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
 }
 
 /// Formats a SQL-standard function body (`RETURN` or `BEGIN ATOMIC`). Returns `None` for any other body.
-pub fn body(names: &Names<'_>, routine: &RoutineInfo) -> Option<String> {
-    let Body::Statements(statements, is_return) = &routine.body else { return None };
+pub fn body(names: &NameResolver<'_>, routine: &RoutineInfo) -> Option<String> {
+    let RoutineBody::Statements(statements, is_return) = &routine.body else { return None };
     let shown = |text: &String| match stored_expr::query(text) {
         Ok(mut query) => {
             stored_expr::query_with_names(&mut query, names);
@@ -173,22 +177,27 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
     let view = cx.view()?;
     let constraint = if trigger.constraint.is_some() { "CONSTRAINT " } else { "" };
     let time = match trigger.time {
-        Firing::Before => "BEFORE",
-        Firing::After => "AFTER",
-        Firing::Instead => "INSTEAD OF",
+        TriggerFiringTime::Before => "BEFORE",
+        TriggerFiringTime::After => "AFTER",
+        TriggerFiringTime::Instead => "INSTEAD OF",
     };
     let relation = view.relation(trigger.relation);
     let columns = relation.map_or(&[][..], sextant_catalog::Relation::columns);
     let set: Vec<String> =
         trigger.columns.iter().filter_map(|n| columns.get(*n)).map(|column| quoted(&column.name)).collect();
-    let events = [Events::INSERT, Events::DELETE, Events::UPDATE, Events::TRUNCATE];
-    let event = |event: &Events| match (*event, set.is_empty()) {
-        (Events::UPDATE, false) => format!("UPDATE OF {}", set.join(", ")),
+    let events = [
+        TriggerEventSet::INSERT,
+        TriggerEventSet::DELETE,
+        TriggerEventSet::UPDATE,
+        TriggerEventSet::TRUNCATE,
+    ];
+    let event = |event: &TriggerEventSet| match (*event, set.is_empty()) {
+        (TriggerEventSet::UPDATE, false) => format!("UPDATE OF {}", set.join(", ")),
         (event, _) => event.name().to_owned(),
     };
     let events: Vec<String> = events.iter().filter(|one| trigger.events.has(**one)).map(event).collect();
     let (namespace, name) = relation.map_or((0, ""), |relation| relation.name());
-    let on = match cx.names.finds_relation(trigger.relation) {
+    let on = match cx.names.relation_is_visible(trigger.relation) {
         Some(true) if pretty => quoted(name),
         _ => format!("{}.{}", quoted(view.namespace_name(namespace).unwrap_or_default()), quoted(name)),
     };

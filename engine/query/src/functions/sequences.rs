@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Commented, Relation, Rights, SequenceInfo, quoted};
+use sextant_catalog::{ObjectAddress, PrivilegeSet, Relation, SequenceInfo, quoted};
 use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 
-use super::{Function, Run, SessionFunction};
-use crate::expr::{EvalCx, next_value, position, set_value};
+use super::{Function, FunctionImpl, SessionFunction};
+use crate::expr::{EvalCx, next_value, sequence_position, set_value};
 
 fn oid(d: &Datum) -> u32 {
     d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
@@ -27,17 +27,17 @@ fn sequence(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Arc<SequenceInfo>> {
 }
 
 /// Looks up a sequence and checks that the current role has any of these privileges on it. Fails with 42501 otherwise.
-fn allowed(cx: &EvalCx<'_>, oid: u32, any_of: Rights) -> SqlResult<Arc<SequenceInfo>> {
+fn allowed(cx: &EvalCx<'_>, oid: u32, any_of: PrivilegeSet) -> SqlResult<Arc<SequenceInfo>> {
     let (found, view) = (sequence(cx, oid)?, cx.view()?);
-    let on = Commented::Relation(oid, 0);
-    match (view.rights(cx.ctx.role(), on) & any_of).is_empty() {
-        true => Err(view.denied(on)),
+    let on = ObjectAddress::Relation(oid, 0);
+    match (view.privileges_on(cx.ctx.role(), on) & any_of).is_empty() {
+        true => Err(view.permission_denied(on)),
         false => Ok(found),
     }
 }
 
 fn set(cx: &EvalCx<'_>, of: &Datum, value: &Datum, is_called: bool) -> SqlResult<Datum> {
-    let sequence = allowed(cx, oid(of), Rights::UPDATE)?;
+    let sequence = allowed(cx, oid(of), PrivilegeSet::UPDATE)?;
     let value = value.as_i64().unwrap_or_default();
     let SequenceInfo { name, min, max, .. } = &*sequence;
     if value < *min || value > *max {
@@ -51,7 +51,7 @@ fn set(cx: &EvalCx<'_>, of: &Datum, value: &Datum, is_called: bool) -> SqlResult
 fn last_value(cx: &EvalCx<'_>, sequence: Option<u32>) -> SqlResult<Datum> {
     let view = cx.view()?;
     let name = |oid| view.relation(oid).map_or_else(|| oid.to_string(), |r| r.name().1.to_owned());
-    cx.ctx.last_value(sequence).map(Datum::Int8).ok_or_else(|| {
+    cx.ctx.last_sequence_value(sequence).map(Datum::Int8).ok_or_else(|| {
         let message = match sequence {
             Some(oid) => format!("currval of sequence \"{}\" is not yet defined in this session", name(oid)),
             None => "lastval is not yet defined in this session".to_owned(),
@@ -84,27 +84,27 @@ fn of_column(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
 }
 
 /// The `last_value` column of a sequence that is read as a table.
-pub(crate) static LAST_VALUE: Function = function!(volatile "last_value", [OID] -> INT8, Run::Session(|cx, a| {
-    Ok(Datum::Int8(position(cx, &sequence(cx, oid(&a[0]))?)?.0))
+pub(crate) static LAST_VALUE: Function = function!(volatile "last_value", [OID] -> INT8, FunctionImpl::Session(|cx, a| {
+    Ok(Datum::Int8(sequence_position(cx, &sequence(cx, oid(&a[0]))?)?.0))
 }));
 
 /// The `is_called` column of a sequence that is read as a table.
-pub(crate) static IS_CALLED: Function = function!(volatile "is_called", [OID] -> BOOL, Run::Session(|cx, a| {
-    Ok(Datum::Bool(position(cx, &sequence(cx, oid(&a[0]))?)?.1))
+pub(crate) static IS_CALLED: Function = function!(volatile "is_called", [OID] -> BOOL, FunctionImpl::Session(|cx, a| {
+    Ok(Datum::Bool(sequence_position(cx, &sequence(cx, oid(&a[0]))?)?.1))
 }));
 
 pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "nextval", [REGCLASS] -> INT8, |cx, a| {
-        next_value(cx, &allowed(cx, oid(&a[0]), Rights::USAGE | Rights::UPDATE)?).map(Datum::Int8)
+        next_value(cx, &allowed(cx, oid(&a[0]), PrivilegeSet::USAGE | PrivilegeSet::UPDATE)?).map(Datum::Int8)
     }),
     function!(volatile "setval", [REGCLASS, INT8] -> INT8, |cx, a| set(cx, &a[0], &a[1], true)),
     function!(volatile "setval", [REGCLASS, INT8, BOOL] -> INT8, |cx, a| set(cx, &a[0], &a[1], a[2].is_true())),
     function!(volatile "currval", [REGCLASS] -> INT8, |cx, a| {
-        last_value(cx, Some(allowed(cx, oid(&a[0]), Rights::USAGE | Rights::SELECT)?.oid))
+        last_value(cx, Some(allowed(cx, oid(&a[0]), PrivilegeSet::USAGE | PrivilegeSet::SELECT)?.oid))
     }),
     function!(volatile "lastval", [] -> INT8, |cx, _| last_value(cx, None)),
     function!(volatile "pg_sequence_last_value", [REGCLASS] -> INT8, |cx, a| {
-        let (value, is_called) = position(cx, &sequence(cx, oid(&a[0]))?)?;
+        let (value, is_called) = sequence_position(cx, &sequence(cx, oid(&a[0]))?)?;
         Ok(if is_called { Datum::Int8(value) } else { Datum::Null })
     }),
     function!(stable "pg_get_serial_sequence", [TEXT, TEXT] -> TEXT, of_column),

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use sextant_catalog::{Commented, FIRST_USER_OID, Relation, Rights, folded, hash_seeded};
+use sextant_catalog::{
+    FIRST_USER_OID, ObjectAddress, PrivilegeSet, Relation, fold_int8_for_hash, hash_seeded,
+};
 use sextant_pages::btree::Tree;
 use sextant_tables::txn::Owner;
 use sextant_values::functions::Function;
@@ -30,7 +32,7 @@ fn oid(datum: &Datum) -> u32 {
 
 /// Hashes an integer so that equal values of different widths have the same hash.
 fn hash_of_integer(integer: &Datum) -> Datum {
-    let folded = folded(integer.as_i64().unwrap_or_default());
+    let folded = fold_int8_for_hash(integer.as_i64().unwrap_or_default());
     Datum::Int4(hash_seeded(&folded.to_le_bytes(), 0) as u32 as i32)
 }
 
@@ -88,7 +90,7 @@ fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> SqlResult<Datum> {
 
 fn writer(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<(u32, u32)> {
     match cx.view()?.table(oid(&a[0])) {
-        Some(table) => drawn::writer(cx, table, a[1].as_i64().unwrap_or_default()),
+        Some(table) => drawn::row_writer(cx, table, a[1].as_i64().unwrap_or_default()),
         None => Ok((0, 0)),
     }
 }
@@ -104,7 +106,7 @@ fn table_of_row(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
 fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<Datum> {
     const READ_ALL_STATS: u32 = 3375;
     let (view, role) = (cx.view()?, cx.ctx.role());
-    let may_look = view.rights(role, Commented::Database(database)).has(Rights::CONNECT);
+    let may_look = view.privileges_on(role, ObjectAddress::Database(database)).has(PrivilegeSet::CONNECT);
     if !may_look && !view.inherits(role, READ_ALL_STATS) {
         return Err(cx.ctx.denied_on_database(&view, database));
     }
@@ -161,7 +163,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(volatile "setseed", [FLOAT8] -> VOID, |cx, a| set_seed(cx, &a[0])),
     function!(volatile "random", [] -> FLOAT8, |cx, _| {
-        drawn::once(cx, "random", || Ok(Datum::Float8(cx.ctx.random())))
+        drawn::memoize_volatile(cx, "random", || Ok(Datum::Float8(cx.ctx.random())))
     }),
     // TABLESAMPLE ... REPEATABLE calls this with a row ID and the seed.
     function!("_chance_of_row", [INT8, FLOAT8] -> FLOAT8, |_, a| {

@@ -13,7 +13,7 @@ const CHARACTER_BYTES: i32 = 4;
 const SECOND_DIGITS: i32 = 6;
 
 /// Whether the function `name` belongs to `information_schema`.
-pub(crate) fn is_of_standard(name: &str) -> bool {
+pub(crate) fn is_information_schema_function(name: &str) -> bool {
     name == "_pg_expandarray" || ALL.iter().any(|function| function.name == name)
 }
 

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogView, Commented, EXTENSIONS, Extension, Strategy, TEMPORARY, quoted};
+use sextant_catalog::{
+    CatalogSnapshot, EXTENSIONS, Extension, ObjectAddress, Strategy, TEMP_SCHEMA_PREFIX, quoted,
+};
 use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, oids, sqlstate};
 
@@ -22,12 +24,12 @@ fn oid(d: &Datum) -> u32 {
     d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
 }
 
-fn view(cx: &EvalCx<'_>) -> SqlResult<Arc<CatalogView>> {
+fn view(cx: &EvalCx<'_>) -> SqlResult<Arc<CatalogSnapshot>> {
     cx.view()
 }
 
 fn setting(cx: &EvalCx<'_>, name: &str, missing_ok: bool) -> SqlResult<Datum> {
-    if let Some(path) = crate::session::changed_settings::own_path(cx.ctx, name) {
+    if let Some(path) = crate::session::changed_settings::routine_search_path(cx.ctx, name) {
         return Ok(Datum::text(path));
     }
     let settings = cx.ctx.settings().ok_or_else(|| SqlError::internal("a setting outside of a session"))?;
@@ -43,7 +45,7 @@ fn set_config(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Datum::Text(name) = &a[0] else {
         return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "SET requires parameter name"));
     };
-    cx.ctx.set_for_later(&*view(cx)?, name, a[1].as_str(), a[2].is_true()).map(Datum::text)
+    cx.ctx.set_for_next_statement(&*view(cx)?, name, a[1].as_str(), a[2].is_true()).map(Datum::text)
 }
 
 /// Implements `pg_get_partkeydef`, which formats the partition key of a table.
@@ -66,7 +68,7 @@ fn partition_key(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
 /// Returns the first schema in the search path that exists.
 fn current_schema(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let view = view(cx)?;
-    let first = cx.ctx.lasting_path().find(|name| view.namespace(name).is_some());
+    let first = cx.ctx.permanent_search_path().find(|name| view.namespace(name).is_some());
     Ok(first.map_or(Datum::Null, |name| Datum::text(name.as_str())))
 }
 
@@ -82,30 +84,33 @@ fn comment(text: Option<&Arc<str>>) -> Datum {
 fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let oid = oid(&a[0]);
     let on = match text(&a[1]) {
-        "pg_class" => Commented::Relation(oid, 0),
-        "pg_namespace" => Commented::Schema(oid),
-        "pg_type" => Commented::Type(oid),
-        "pg_collation" => Commented::Collation(oid),
-        "pg_constraint" => Commented::Constraint(oid),
-        "pg_database" => Commented::Database(oid),
-        "pg_authid" => Commented::Role(oid),
-        "pg_policy" => Commented::Policy(oid),
-        "pg_proc" | "pg_operator" | "pg_cast" => Commented::Routine(oid),
-        "pg_trigger" => Commented::Trigger(oid),
-        "pg_largeobject" => Commented::LargeObject(oid),
+        "pg_class" => ObjectAddress::Relation(oid, 0),
+        "pg_namespace" => ObjectAddress::Schema(oid),
+        "pg_type" => ObjectAddress::Type(oid),
+        "pg_collation" => ObjectAddress::Collation(oid),
+        "pg_constraint" => ObjectAddress::Constraint(oid),
+        "pg_database" => ObjectAddress::Database(oid),
+        "pg_authid" => ObjectAddress::Role(oid),
+        "pg_policy" => ObjectAddress::Policy(oid),
+        "pg_proc" | "pg_operator" | "pg_cast" => ObjectAddress::Routine(oid),
+        "pg_trigger" => ObjectAddress::Trigger(oid),
+        "pg_largeobject" => ObjectAddress::LargeObject(oid),
         "pg_extension" => {
             let view = view(cx)?;
-            let made = EXTENSIONS.iter().find(|of| of.oid == oid).and_then(|of| view.extension_made(of));
-            return Ok(comment(made.and_then(|on| view.comment(on.place()))));
+            let made = EXTENSIONS
+                .iter()
+                .find(|of| of.oid == oid)
+                .and_then(|of| view.installed_extension_address(of));
+            return Ok(comment(made.and_then(|on| view.comment(on.object_key()))));
         }
         _ => return Ok(Datum::Null),
     };
-    Ok(comment(view(cx)?.comment(on.place())))
+    Ok(comment(view(cx)?.comment(on.object_key())))
 }
 
 /// Returns a role's name as the session sees it.
 fn role_name(cx: &EvalCx<'_>, role: u32) -> SqlResult<Datum> {
-    Ok(Datum::text(cx.ctx.role_shown(&*view(cx)?, role)))
+    Ok(Datum::text(cx.ctx.role_display_name(&*view(cx)?, role)))
 }
 
 fn format_type(cx: &EvalCx<'_>, ty: &Datum, typmod: &Datum) -> SqlResult<Datum> {
@@ -175,7 +180,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_is_other_temp_schema", [OID] -> BOOL, |cx, a| {
         let view = view(cx)?;
         let name = view.namespace_name(oid(&a[0]));
-        Ok(Datum::Bool(name.is_some_and(|name| name.starts_with(TEMPORARY) && name != cx.ctx.temporary_schema())))
+        Ok(Datum::Bool(name.is_some_and(|name| name.starts_with(TEMP_SCHEMA_PREFIX) && name != cx.ctx.temporary_schema())))
     }),
     function!(stable "getdatabaseencoding", [] -> NAME, |_, _| Ok(Datum::text("UTF8"))),
     function!(stable "pg_client_encoding", [] -> NAME, |cx, _| setting(cx, "client_encoding", false)),
@@ -196,7 +201,7 @@ pub(super) static ALL: &[SessionFunction] = &[
         strict: false,
         ..function!(volatile "set_config", [TEXT, TEXT, BOOL] -> TEXT, |cx, a| set_config(cx, a))
     },
-    function!(stable "pg_table_is_visible", [OID] -> BOOL, |cx, a| Ok(found(cx.names.finds_relation(oid(&a[0]))))),
+    function!(stable "pg_table_is_visible", [OID] -> BOOL, |cx, a| Ok(found(cx.names.relation_is_visible(oid(&a[0]))))),
     // These objects are always reported as visible, as if they were all in `pg_catalog`.
     function!(stable "pg_collation_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_conversion_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
@@ -205,7 +210,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_opfamily_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_type_is_visible", [OID] -> BOOL, |cx, a| {
         let ty = oid(&a[0]);
-        Ok(found(if SqlType::from_oid(ty).is_some() { Some(true) } else { cx.names.finds_type(ty) }))
+        Ok(found(if SqlType::from_oid(ty).is_some() { Some(true) } else { cx.names.type_is_visible(ty) }))
     }),
     function!(stable "pg_tablespace_location", [OID] -> TEXT, |_, _| Ok(Datum::text(""))),
     function!(stable "obj_description", [OID] -> TEXT, |cx, a| Ok(comment(view(cx)?.comment_on(oid(&a[0]))))),
@@ -213,7 +218,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "shobj_description", [OID, NAME] -> TEXT, |cx, a| described(cx, a)),
     function!(stable "col_description", [OID, INT4] -> TEXT, |cx, a| {
         let column = a[1].as_i64().map_or(0, |n| n as i32);
-        Ok(comment(view(cx)?.comment(Commented::Relation(oid(&a[0]), column).place())))
+        Ok(comment(view(cx)?.comment(ObjectAddress::Relation(oid(&a[0]), column).object_key())))
     }),
     function!(volatile "pg_cancel_backend", [INT4] -> BOOL, |cx, a| {
         may_signal(cx, pid(&a[0]), "cancel")?;

@@ -10,7 +10,7 @@ use crate::expr::{EvalCx, drawn};
 /// The first normal transaction ID. PostgreSQL reserves the lower IDs and gives them the maximum age.
 const FIRST_ID: u32 = 3;
 /// The only multixact ID that is ever reported. Row locks are held in memory, so no multixacts are allocated.
-pub(crate) const FIRST_MULTI_ID: u32 = 1;
+pub(crate) const FIRST_MULTIXACT_ID: u32 = 1;
 
 /// Returns the value shown as `relfrozenxid`. Transaction IDs have 64 bits and never wrap around, so nothing needs freezing and
 /// monitoring tools see an age of 0.
@@ -33,7 +33,7 @@ fn running(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     if cx.db()?.is_replica() {
         return Err(SqlError::unsupported("pg_current_snapshot() or txid_current_snapshot() on a replica"));
     }
-    drawn::running(cx)
+    drawn::current_snapshot(cx)
 }
 
 /// Implements `pg_xact_status`. Returns NULL for a transaction from before the engine started, or more than about a million
@@ -56,15 +56,15 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_current_xact_id", [] -> XID8, |cx, _| {
         drawn::transaction_id(cx).map(|id| xid8(id as u64))
     }),
-    function!(stable "pg_current_xact_id_if_assigned", [] -> XID8, |cx, _| drawn::known_id(cx)),
+    function!(stable "pg_current_xact_id_if_assigned", [] -> XID8, |cx, _| drawn::transaction_id_if_assigned(cx)),
     function!(stable "pg_current_snapshot", [] -> PG_SNAPSHOT, |cx, _| running(cx)),
     function!(volatile "pg_xact_status", [XID8] -> TEXT, |cx, a| {
         status(cx, number(a[0].as_i64().unwrap_or_default()))
     }),
     function!(stable "age", [XID] -> INT4, |cx, a| Ok(age(&a[0], FIRST_ID, frozen_id(cx)?))),
-    function!(stable "mxid_age", [XID] -> INT4, |_, a| Ok(age(&a[0], FIRST_MULTI_ID, FIRST_MULTI_ID))),
+    function!(stable "mxid_age", [XID] -> INT4, |_, a| Ok(age(&a[0], FIRST_MULTIXACT_ID, FIRST_MULTIXACT_ID))),
     function!(stable "txid_current", [] -> INT8, |cx, _| drawn::transaction_id(cx).map(Datum::Int8)),
-    function!(stable "txid_current_if_assigned", [] -> INT8, |cx, _| Ok(as_integer(&drawn::known_id(cx)?))),
+    function!(stable "txid_current_if_assigned", [] -> INT8, |cx, _| Ok(as_integer(&drawn::transaction_id_if_assigned(cx)?))),
     function!(stable "txid_current_snapshot", [] -> TXID_SNAPSHOT, |cx, _| running(cx)),
     function!(volatile "txid_status", [INT8] -> TEXT, |cx, a| {
         status(cx, a[0].as_i64().unwrap_or_default() as u64)

@@ -43,7 +43,7 @@ fn set_limit(cx: &EvalCx<'_>, least: &Datum) -> SqlResult<Datum> {
     if let Datum::Float4(least) = least {
         let value = least.to_string();
         read(WHOLE.0, &value)?;
-        cx.ctx.set_for_later(&*cx.view()?, WHOLE.0, Some(&value), false)?;
+        cx.ctx.set_for_next_statement(&*cx.view()?, WHOLE.0, Some(&value), false)?;
     }
     Ok(least.clone())
 }

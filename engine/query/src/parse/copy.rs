@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use sextant_catalog::identifiers::qualified;
 use sextant_parser::ast::{
-    At, Copy, CopySource, DefinitionOption, Expr, ExprKind, FromItem, ObjectName, OptionValue, RelationName,
-    Select, Statement, Target,
+    Copy, CopySource, DefinitionOption, Expr, ExprKind, FromItem, ObjectName, OptionValue, RelationName,
+    Select, SourcePosition, Statement, Target,
 };
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::kind::{boolean, selecting};
+use super::kind::{boolean_option, selecting};
 use crate::bind::position;
 use crate::encoding::CopyEncoding;
 use crate::statement::{CopyFilter, CopyFormat, CopySpec, StatementKind};
@@ -43,7 +43,7 @@ enum Forced {
 }
 
 /// Classifies a COPY statement. For COPY TO, also returns the statement that produces the rows.
-pub(super) fn told(source: &str, copy: Copy) -> SqlResult<(StatementKind, Option<Statement>)> {
+pub(super) fn classify_copy(source: &str, copy: Copy) -> SqlResult<(StatementKind, Option<Statement>)> {
     if copy.program || copy.file.is_some() {
         return Err(SqlError::unsupported("COPY with a file or a program"));
     }
@@ -69,7 +69,7 @@ pub(super) fn told(source: &str, copy: Copy) -> SqlResult<(StatementKind, Option
         CopySource::Table(name, columns) => {
             spec.table = Some(qualified(&name));
             spec.columns.clone_from(&columns);
-            Ok((StatementKind::CopyTo(spec), Some(all_rows(name, columns))))
+            Ok((StatementKind::CopyTo(spec), Some(select_from_table(name, columns))))
         }
         CopySource::Statement(tree, _) => {
             match &tree {
@@ -82,7 +82,7 @@ pub(super) fn told(source: &str, copy: Copy) -> SqlResult<(StatementKind, Option
 }
 
 /// Builds `SELECT columns FROM ONLY name`, with `*` if `columns` is empty.
-pub fn all_rows(name: ObjectName, columns: Vec<String>) -> Statement {
+pub fn select_from_table(name: ObjectName, columns: Vec<String>) -> Statement {
     let at = name.at;
     let target = |kind| Target { value: Expr { kind, at }, alias: None };
     let mut targets: Vec<Target> =
@@ -92,7 +92,7 @@ pub fn all_rows(name: ObjectName, columns: Vec<String>) -> Statement {
     }
     let from =
         vec![FromItem::Table { relation: RelationName { name, only: true }, alias: None, sample: None }];
-    Statement::Query(selecting(Select { targets, from, ..Select::default() }, At(at.0)))
+    Statement::Query(selecting(Select { targets, from, ..Select::default() }, SourcePosition(at.0)))
 }
 
 fn invalid(message: impl Into<String>) -> SqlError {
@@ -116,7 +116,7 @@ fn set(options: &mut Options, option: &DefinitionOption, from: bool) -> SqlResul
         }
         // FREEZE is accepted and ignored, because row versions never need freezing here.
         "freeze" => {
-            let truth = boolean(value.as_ref());
+            let truth = boolean_option(value.as_ref());
             truth.ok_or_else(|| SqlError::syntax(format!("{name} requires a Boolean value")))?;
         }
         "header" => options.header = Some(header(value.as_ref(), from)?),
@@ -148,7 +148,7 @@ fn header(value: Option<&OptionValue>, from: bool) -> SqlResult<Header> {
         }
         return Ok(Header::Match);
     }
-    match boolean(value) {
+    match boolean_option(value) {
         Some(true) => Ok(Header::Yes),
         Some(false) => Ok(Header::No),
         None => Err(SqlError::syntax("header requires a Boolean value or \"match\"")),

@@ -3,7 +3,7 @@
 use sextant_parser::ast::{DefinitionOption, OptionValue};
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
-use super::boolean;
+use super::boolean_option;
 use crate::Column;
 use crate::plan::Format;
 
@@ -25,7 +25,7 @@ impl ExplainOptions {
         let mut costs = true;
         for DefinitionOption { name, value, .. } in options {
             let truth = || {
-                boolean(value.as_ref())
+                boolean_option(value.as_ref())
                     .ok_or_else(|| SqlError::syntax(format!("{name} requires a Boolean value")))
             };
             match name.as_str() {

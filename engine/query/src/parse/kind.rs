@@ -19,10 +19,10 @@ use crate::statement::{
 };
 
 /// A statement's kind, and its syntax tree if the planner or DDL needs it.
-type Told = (Kind, Option<Statement>);
+type ClassifiedStatement = (Kind, Option<Statement>);
 
 /// Classifies a statement parsed from `source`. Fails with 0A000 if the statement is not implemented.
-pub(super) fn of(source: &Arc<str>, tree: Statement) -> SqlResult<Told> {
+pub(super) fn of(source: &Arc<str>, tree: Statement) -> SqlResult<ClassifiedStatement> {
     let tree = explaining(selecting_into(tree));
     if let Some(ast::Execute { name, args }) = executed::named(&tree) {
         let within = ExecutedWithin::of(tree);
@@ -43,11 +43,11 @@ pub(super) fn of(source: &Arc<str>, tree: Statement) -> SqlResult<Told> {
             let scroll = if query.locking.is_empty() { scroll } else { Some(false) };
             let options = CursorOptions { hold, binary, scroll };
             let query = inner(source, text, Statement::Query(query))?;
-            let query = Arc::new(ParsedStatement { with_places: true, ..ParsedStatement::clone(&query) });
+            let query = Arc::new(ParsedStatement { returns_row_ids: true, ..ParsedStatement::clone(&query) });
             Kind::Declare { name, options, query }
         }
-        Statement::Copy(copy) => return copy::told(source, *copy),
-        tree => steering(&tree)?,
+        Statement::Copy(copy) => return copy::classify_copy(source, *copy),
+        tree => utility_kind(&tree)?,
     };
     Ok((kind, None))
 }
@@ -215,7 +215,7 @@ fn is_known(kind: ObjectKind) -> bool {
 }
 
 /// Returns the kind of a transaction control, session control or maintenance statement.
-fn steering(tree: &Statement) -> SqlResult<Kind> {
+fn utility_kind(tree: &Statement) -> SqlResult<Kind> {
     let constraints = |set: &ast::SetConstraints| ConstraintSettings {
         names: set.names.iter().map(qualified).collect(),
         deferred: set.deferred,
@@ -289,7 +289,7 @@ fn parameters(source: &Arc<str>, args: Vec<ast::Expr>) -> SqlResult<Option<Arc<P
 }
 
 /// Wraps a SELECT in a query that has no other clauses.
-pub(super) fn selecting(select: Select, at: ast::At) -> Box<Query> {
+pub(super) fn selecting(select: Select, at: ast::SourcePosition) -> Box<Query> {
     Box::new(Query {
         with: None,
         body: QueryBody::Select(Box::new(select)),
@@ -371,7 +371,7 @@ fn vacuumed(given: &ast::Vacuum, vacuum: bool) -> SqlResult<VacuumSpec> {
     }
     let asked = given.options.iter().find(|option| option.name == "analyze");
     let analyze = match asked {
-        Some(option) => boolean(option.value.as_ref())
+        Some(option) => boolean_option(option.value.as_ref())
             .ok_or_else(|| SqlError::syntax("analyze requires a Boolean value"))?,
         None => !vacuum,
     };
@@ -382,7 +382,7 @@ fn vacuumed(given: &ast::Vacuum, vacuum: bool) -> SqlResult<VacuumSpec> {
 fn reindexed(given: &ast::Reindex) -> SqlResult<ReindexSpec> {
     let mut concurrently = given.concurrently;
     for option in &given.options {
-        match (&*option.name, boolean(option.value.as_ref())) {
+        match (&*option.name, boolean_option(option.value.as_ref())) {
             ("verbose", _) => {}
             ("concurrently", Some(on)) => concurrently |= on,
             (name, _) => {
@@ -401,7 +401,7 @@ fn reindexed(given: &ast::Reindex) -> SqlResult<ReindexSpec> {
 }
 
 /// Parses an option's value as a boolean. An option without a value is true.
-pub fn boolean(value: Option<&OptionValue>) -> Option<bool> {
+pub fn boolean_option(value: Option<&OptionValue>) -> Option<bool> {
     let Some(value) = value else { return Some(true) };
     match value.text()?.to_ascii_lowercase().as_str() {
         "on" | "true" | "1" => Some(true),

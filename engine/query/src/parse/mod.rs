@@ -16,9 +16,9 @@ pub mod tag;
 
 use std::sync::Arc;
 
-pub use copy::all_rows;
+pub use copy::select_from_table;
 pub use executed::ExecutedWithin;
-pub use kind::{boolean, setting_value};
+pub use kind::{boolean_option, setting_value};
 use sextant_parser::{SyntaxError, ast};
 use sextant_values::{SqlError, SqlResult};
 
@@ -28,7 +28,7 @@ use crate::statement::ParsedStatement;
 /// Parses a query string into its statements, in order. An empty string has none. As in PostgreSQL, an error in any statement
 /// rejects the whole string.
 pub fn parse(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
-    told(sql, sextant_parser::parse(sql))
+    classify_all(sql, sextant_parser::parse(sql))
 }
 
 /// Like [`parse`], but treats backslashes in ordinary strings as escapes, for `standard_conforming_strings = off`.
@@ -36,10 +36,10 @@ pub fn parse(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
 /// # Errors
 /// As [`parse`].
 pub fn parse_with_backslashes(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
-    told(sql, sextant_parser::parse_with_backslashes(sql))
+    classify_all(sql, sextant_parser::parse_with_backslashes(sql))
 }
 
-fn told(
+fn classify_all(
     sql: &str,
     parsed: Result<Vec<sextant_parser::Parsed>, SyntaxError>,
 ) -> SqlResult<Vec<ParsedStatement>> {
@@ -62,9 +62,9 @@ fn statement(source: &Arc<str>, text: Arc<str>, statement: ast::Statement) -> Sq
         kind,
         tree,
         source: source.clone(),
-        with_places: false,
+        returns_row_ids: false,
         variables: None,
-        fired: None,
+        rule_expansion: None,
     })
 }
 

@@ -4,7 +4,7 @@ use sextant_parser::ast::Statement;
 
 /// Returns the command tag of a DDL statement, such as `CREATE TABLE`. Returns `None` for a few uncommon statements that fire no
 /// event triggers.
-pub fn of_definition(statement: &Statement) -> Option<String> {
+pub fn ddl_command_tag(statement: &Statement) -> Option<String> {
     use Statement as S;
     let words = match statement {
         S::CreateTable(_) => "CREATE TABLE",
@@ -82,7 +82,7 @@ pub(super) fn of(statement: &Statement) -> String {
         S::Call(_) => "CALL",
         S::Execute(_) => "EXECUTE",
         S::DeclareCursor(_) => "DECLARE CURSOR",
-        other => return of_definition(other).unwrap_or_else(|| "this statement".to_owned()),
+        other => return ddl_command_tag(other).unwrap_or_else(|| "this statement".to_owned()),
     };
     words.to_owned()
 }

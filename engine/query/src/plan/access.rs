@@ -21,7 +21,7 @@ pub enum Access {
     /// A scan of index ranges.
     Index(IndexAccess),
     /// An adaptive choice made at run time: the index scan if there are few values to look up, otherwise the fallback path.
-    Few(IndexAccess, Box<Access>),
+    Adaptive(IndexAccess, Box<Access>),
     /// An inverted (GIN) index scan. It falls back to a sequential scan if too many rows match.
     Inverted(InvertedAccess),
 }
@@ -31,7 +31,7 @@ impl Access {
     pub(super) fn index(&self) -> Option<&IndexAccess> {
         match self {
             Access::Table | Access::Inverted(_) => None,
-            Access::Index(access) | Access::Few(access, _) => Some(access),
+            Access::Index(access) | Access::Adaptive(access, _) => Some(access),
         }
     }
 
@@ -40,15 +40,15 @@ impl Access {
         match self {
             Access::Table | Access::Inverted(_) => Vec::new(),
             Access::Index(access) => vec![access],
-            Access::Few(access, otherwise) => [vec![access], otherwise.indexes()].concat(),
+            Access::Adaptive(access, otherwise) => [vec![access], otherwise.indexes()].concat(),
         }
     }
 
     /// Whether the index keys alone enforce all of `filters`, so that no recheck is needed.
-    pub(super) fn answers(&self, filters: &[Expr]) -> bool {
+    pub(super) fn enforces_all(&self, filters: &[Expr]) -> bool {
         match self {
-            Access::Index(access) => filters.iter().all(|filter| access.answers(filter)),
-            Access::Table | Access::Few(..) | Access::Inverted(_) => false,
+            Access::Index(access) => filters.iter().all(|filter| access.enforces(filter)),
+            Access::Table | Access::Adaptive(..) | Access::Inverted(_) => false,
         }
     }
 
@@ -57,7 +57,7 @@ impl Access {
         match self {
             Access::Table | Access::Inverted(_) => Vec::new(),
             Access::Index(access) => access.ordering(),
-            Access::Few(access, otherwise) => {
+            Access::Adaptive(access, otherwise) => {
                 let both = access.ordering().into_iter().zip(otherwise.ordering());
                 both.map_while(|(a, b)| (a == b).then_some(a)).collect()
             }
@@ -67,7 +67,7 @@ impl Access {
 
 /// The set of values that an index column must equal.
 #[derive(Debug)]
-pub enum Alternatives {
+pub enum KeyValues {
     /// Any of these expressions.
     Values(Vec<Expr>),
     /// Any element of an array.
@@ -112,7 +112,7 @@ impl Bounds {
 pub struct IndexAccess {
     pub index: Arc<IndexInfo>,
     /// The equality values of the leading columns: `fixed[n]` is for column `n`. Only the last one may have several values.
-    pub fixed: Vec<Alternatives>,
+    pub fixed: Vec<KeyValues>,
     /// The ranges of the first column after the `fixed` ones. They may overlap. An empty list means no restriction.
     pub bounds: Vec<Bounds>,
     /// Whether the index is scanned backward.
@@ -127,7 +127,7 @@ impl IndexAccess {
     }
 
     /// Whether `filter` refers only to the index columns that the scan's keys constrain.
-    pub(super) fn is_led_by(&self, filter: &Expr) -> bool {
+    pub(super) fn constrains_key_columns(&self, filter: &Expr) -> bool {
         let looked_up = self.fixed.len() + usize::from(!self.bounds.is_empty());
         let parts = || self.index.columns.iter().take(looked_up).filter_map(|part| part.column());
         let mut asked = Vec::new();
@@ -137,10 +137,12 @@ impl IndexAccess {
 
     /// Whether every row in the scanned ranges satisfies `filter`. Comparisons qualify only for integers of any width, whose keys
     /// compare exactly like their values.
-    fn answers(&self, filter: &Expr) -> bool {
+    fn enforces(&self, filter: &Expr) -> bool {
         let terms = terms(filter);
         let [term] = terms.as_slice() else { return false };
-        let Some(at) = self.index.columns.iter().position(|part| term.is_of(part)) else { return false };
+        let Some(at) = self.index.columns.iter().position(|part| term.matches_index_column(part)) else {
+            return false;
+        };
         if matches!(term.kind, TermKind::NotNull) {
             // A range of values never contains NULL, but a composite value may have NULL fields.
             if self.index.columns[at].ty.is_row() {
@@ -154,7 +156,7 @@ impl IndexAccess {
         }
         let bound = |included| Some((value.clone(), included));
         match (self.fixed.get(at), self.bounds.as_slice()) {
-            (Some(Alternatives::Values(values)), _) => {
+            (Some(KeyValues::Values(values)), _) => {
                 op == Comparison::Eq && values.as_slice() == std::slice::from_ref(value)
             }
             (None, [bounds]) if at == self.fixed.len() => match op {
@@ -171,13 +173,13 @@ impl IndexAccess {
     /// Returns the index of the subquery that supplies the values of the last fixed column, if any.
     pub fn subquery(&self) -> Option<usize> {
         match self.fixed.last() {
-            Some(Alternatives::Subquery(n)) => Some(*n),
+            Some(KeyValues::Subquery(n)) => Some(*n),
             _ => None,
         }
     }
 
     fn ordering(&self) -> Ordering {
-        let several = self.fixed.last().is_some_and(Alternatives::may_be_several);
+        let several = self.fixed.last().is_some_and(KeyValues::may_be_several);
         // Multiple values are looked up in index order, so their column is still sorted.
         let constant = self.fixed.len() - usize::from(several);
         let order = |o: KeyOrder| KeyOrder {
@@ -189,19 +191,19 @@ impl IndexAccess {
     }
 }
 
-impl Alternatives {
+impl KeyValues {
     fn may_be_several(&self) -> bool {
         match self {
-            Alternatives::Values(values) => values.len() > 1,
-            Alternatives::Elements(_) | Alternatives::Subquery(_) => true,
+            KeyValues::Values(values) => values.len() > 1,
+            KeyValues::Elements(_) | KeyValues::Subquery(_) => true,
         }
     }
 
     /// Whether there may be so many values that a sequential scan is cheaper.
     fn may_be_many(&self) -> bool {
         match self {
-            Alternatives::Values(values) => values.len() > VALUES_FEW,
-            Alternatives::Elements(_) | Alternatives::Subquery(_) => true,
+            KeyValues::Values(values) => values.len() > VALUES_FEW,
+            KeyValues::Elements(_) | KeyValues::Subquery(_) => true,
         }
     }
 }
@@ -209,7 +211,7 @@ impl Alternatives {
 /// Chooses the access path for `filters`, preferring one that produces `order`.
 pub(super) fn choose(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> Access {
     let ordered = match choose_ordered(table, filters, order) {
-        Access::Index(access) if order.is_empty() && leads_to_most(table, filters, &access) => Access::Table,
+        Access::Index(access) if order.is_empty() && is_unselective(table, filters, &access) => Access::Table,
         access => access,
     };
     // An equality is assumed to be more selective than a containment test. A range or ordered scan may return every row.
@@ -221,7 +223,7 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -
 
 /// Whether the index ranges cover so many rows that a sequential scan is cheaper. This applies only to constants, because a
 /// parameter's value may be selective.
-fn leads_to_most(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> bool {
+fn is_unselective(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> bool {
     if access.is_point() || access.index.predicate.is_some() || table.analyzed().is_none() {
         return false;
     }
@@ -230,16 +232,16 @@ fn leads_to_most(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> b
         Expr::Call(call) => call.function.volatility != Volatility::Immutable,
         _ => false,
     };
-    let mut led = filters.iter().filter(|filter| access.is_led_by(filter)).peekable();
+    let mut led = filters.iter().filter(|filter| access.constrains_key_columns(filter)).peekable();
     led.peek().is_some()
         && led.all(|filter| !filter.any(&mut |part| is_open(part)))
-        && estimate::by_index(table, filters, access) > estimate::rows_of(table) * estimate::ROW
+        && estimate::index_scan_cost(table, filters, access) > estimate::rows_of(table) * estimate::ROW
 }
 
 fn choose_ordered(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> Access {
     let mut terms: Vec<Term<'_>> = filters.iter().flat_map(terms).collect();
     let best = best(table, filters, order, &terms);
-    let may_be_many = |access: &IndexAccess| access.fixed.last().is_some_and(Alternatives::may_be_many);
+    let may_be_many = |access: &IndexAccess| access.fixed.last().is_some_and(KeyValues::may_be_many);
     if !best.as_ref().is_some_and(may_be_many) {
         return best.map_or(Access::Table, Access::Index);
     }
@@ -249,7 +251,7 @@ fn choose_ordered(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> A
         _ => true,
     });
     let otherwise = self::best(table, filters, order, &terms).map_or(Access::Table, Access::Index);
-    best.map_or(Access::Table, |few| Access::Few(few, Box::new(otherwise)))
+    best.map_or(Access::Table, |few| Access::Adaptive(few, Box::new(otherwise)))
 }
 
 fn best(table: &TableInfo, filters: &[Expr], order: &[OrderedBy], terms: &[Term<'_>]) -> Option<IndexAccess> {
@@ -261,14 +263,14 @@ fn best(table: &TableInfo, filters: &[Expr], order: &[OrderedBy], terms: &[Term<
             Some(_) => continue,
         };
         let mut access = fit(index, terms);
-        let gives_order = give_order(&mut access, order);
+        let gives_order = orient_for_order(&mut access, order);
         // A partial index is smaller than the table.
         let score = score(&access) + if has_all { 0 } else { 10 } + u32::from(gives_order);
         let is_better = |(other, found): &(u32, IndexAccess)| {
             // Between two indexes with equality keys, prefer the more selective one if statistics are available.
             let are_alike = score.max(*other) < POINT && !access.fixed.is_empty() && !found.fixed.is_empty();
             if are_alike && !gives_order && table.analyzed().is_some() {
-                let left = |of: &IndexAccess| estimate::found_by(table, filters, of);
+                let left = |of: &IndexAccess| estimate::index_selectivity(table, filters, of);
                 return left(&access) < left(found);
             }
             score > *other
@@ -284,15 +286,15 @@ fn fit(index: &Arc<IndexInfo>, terms: &[Term<'_>]) -> IndexAccess {
     let mut access =
         IndexAccess { index: index.clone(), fixed: Vec::new(), bounds: Vec::new(), backward: false };
     for part in &index.columns {
-        let of_column = terms.iter().filter(|t| t.is_of(part));
+        let of_column = terms.iter().filter(|t| t.matches_index_column(part));
         let fixed = of_column.clone().find_map(|t| match t.kind {
-            TermKind::Compare(Comparison::Eq, value) => Some(Alternatives::Values(vec![value.clone()])),
+            TermKind::Compare(Comparison::Eq, value) => Some(KeyValues::Values(vec![value.clone()])),
             _ => None,
         });
         let alternatives = fixed.or_else(|| {
             of_column.clone().find_map(|t| match t.kind {
-                TermKind::In(list) => Some(Alternatives::Values(list.to_vec())),
-                TermKind::AnyOf(array) => Some(Alternatives::Elements(array.clone())),
+                TermKind::In(list) => Some(KeyValues::Values(list.to_vec())),
+                TermKind::AnyOf(array) => Some(KeyValues::Elements(array.clone())),
                 _ => None,
             })
         });
@@ -307,7 +309,7 @@ fn fit(index: &Arc<IndexInfo>, terms: &[Term<'_>]) -> IndexAccess {
         access.bounds = bounds(of_column.clone());
         if access.bounds.iter().all(|bounds| bounds.ends() == 0) {
             let subquery = of_column.clone().find_map(|t| match t.kind {
-                TermKind::InSubquery(n) => Some(Alternatives::Subquery(n)),
+                TermKind::InSubquery(n) => Some(KeyValues::Subquery(n)),
                 _ => None,
             });
             if subquery.is_some() {
@@ -336,7 +338,7 @@ fn bounds<'t>(of_column: impl Iterator<Item = &'t Term<'t>>) -> Vec<Bounds> {
 }
 
 /// Sets the scan direction that produces `order`. Returns false if neither direction does.
-fn give_order(access: &mut IndexAccess, order: &[OrderedBy]) -> bool {
+fn orient_for_order(access: &mut IndexAccess, order: &[OrderedBy]) -> bool {
     if order.is_empty() {
         return false;
     }

@@ -7,7 +7,7 @@ use sextant_values::Datum;
 
 use super::failing::call_may_fail;
 use super::pushdown::keeps_groups_whole;
-use super::{Aggregation, Plan, Request, build_moved, computed_before, extreme, filtered};
+use super::{Aggregation, Plan, Request, build_remapped, extreme, filtered, precompute_in_projection};
 use crate::bind::{AggregateCall, Rel};
 use crate::expr::Expr;
 
@@ -15,9 +15,9 @@ pub(super) fn build(input: Rel, mut of: Aggregation, mut request: Request) -> Pl
     let filters = request.keep_filters(of.keys.len() + of.calls.len());
     let columns = drop_unread(&mut of, &request);
     let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
-    let input = computed_before(input, of.keys.iter_mut().map(|(key, _)| key).chain(of_calls));
+    let input = precompute_in_projection(input, of.keys.iter_mut().map(|(key, _)| key).chain(of_calls));
     // Do not push down if a group exists even without input rows, because filtering the input would not remove that group.
-    let key_type = |n: usize| of.keys.get(n).map(|(_, ty)| *ty).filter(|_| of.always.is_empty());
+    let key_type = |n: usize| of.keys.get(n).map(|(_, ty)| *ty).filter(|_| of.empty_input_groups.is_empty());
     let (mut below, above): (Vec<Expr>, Vec<Expr>) = filters
         .into_iter()
         .partition(|filter| !filter.has_subplan() && keeps_groups_whole(filter, &key_type));
@@ -25,7 +25,7 @@ pub(super) fn build(input: Rel, mut of: Aggregation, mut request: Request) -> Pl
         let keys: Vec<Expr> = of.keys.iter().map(|(key, _)| key.clone()).collect();
         below.iter_mut().for_each(|filter| filter.substitute(&keys));
     }
-    let plan = extreme::by_indexes(&input, &of).unwrap_or_else(|| over_rows(input, of, below));
+    let plan = extreme::plan_min_max(&input, &of).unwrap_or_else(|| over_rows(input, of, below));
     match columns {
         Some(columns) => filtered(Plan::Project(Box::new(plan), Arc::new(columns)), above),
         None => filtered(plan, above),
@@ -38,9 +38,9 @@ fn over_rows(input: Rel, mut of: Aggregation, filters: Vec<Expr>) -> Plan {
     for expr in of.keys.iter().map(|(e, _)| e).chain(of.calls.iter().flat_map(AggregateCall::exprs)) {
         below.mark(width, expr);
     }
-    let input = build_moved(input, below);
+    let input = build_remapped(input, below);
     let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
-    of.keys.iter_mut().map(|(key, _)| key).chain(of_calls).for_each(|expr| input.enter(expr));
+    of.keys.iter_mut().map(|(key, _)| key).chain(of_calls).for_each(|expr| input.remap(expr));
     Plan::Aggregate(Box::new(input.plan), Arc::new(of))
 }
 

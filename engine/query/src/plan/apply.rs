@@ -35,7 +35,7 @@ pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
         }
     }
     for condition in &mut to_right {
-        enter(condition, left_width, &mut args);
+        parameterize_condition(condition, left_width, &mut args);
     }
     for expr in above.iter().chain(&args) {
         needed.mark(width, expr);
@@ -50,7 +50,7 @@ pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
 
 /// Rewrites a condition over the joined row into one over the right row. Left columns and outer references become entries of
 /// `args`.
-pub(super) fn enter(expr: &mut Expr, left_width: usize, args: &mut Vec<Expr>) {
+pub(super) fn parameterize_condition(expr: &mut Expr, left_width: usize, args: &mut Vec<Expr>) {
     match expr {
         Expr::Column(n) if *n >= left_width => *n -= left_width,
         Expr::Column(_) | Expr::Outer(_) => {
@@ -60,6 +60,6 @@ pub(super) fn enter(expr: &mut Expr, left_width: usize, args: &mut Vec<Expr>) {
             });
             *expr = Expr::Outer(n);
         }
-        _ => expr.each_part_mut(&mut |part| enter(part, left_width, args)),
+        _ => expr.for_each_child_mut(&mut |part| parameterize_condition(part, left_width, args)),
     }
 }

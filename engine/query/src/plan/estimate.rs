@@ -3,8 +3,8 @@
 
 use sextant_catalog::TableInfo;
 
-use super::selectivity::Known;
-use super::{Access, Aggregation, Alternatives, IndexAccess, Join, Plan, Scan, selectivity};
+use super::selectivity::TableColumn;
+use super::{Access, Aggregation, IndexAccess, Join, KeyValues, Plan, Scan, selectivity};
 use crate::bind::{JoinKind, SetOperation};
 use crate::expr::{Expr, immutable};
 
@@ -41,12 +41,12 @@ impl Estimate {
     }
 
     /// Adds `cost` for each row.
-    fn each(self, cost: f64) -> Estimate {
+    fn plus_per_row(self, cost: f64) -> Estimate {
         Estimate { total: self.total + self.rows * cost, ..self }
     }
 
     /// Models a blocking operator, which consumes all input at `cost` per row before it produces `rows` rows.
-    fn first_all(self, rows: f64, cost: f64) -> Estimate {
+    fn blocking(self, rows: f64, cost: f64) -> Estimate {
         let startup = self.total + self.rows * cost;
         Estimate::new(rows, startup, startup + rows * EMIT)
     }
@@ -66,23 +66,24 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
         Plan::Functions(..) => Estimate::new(UNKNOWN, 0.0, UNKNOWN * EMIT),
         Plan::ProjectSet(input, _) => {
             let input = estimate(input);
-            Estimate { rows: input.rows * 10.0, ..input.each(10.0 * EMIT) }
+            Estimate { rows: input.rows * 10.0, ..input.plus_per_row(10.0 * EMIT) }
         }
-        Plan::System(_) | Plan::Working(_) => Estimate::new(UNKNOWN, 0.0, UNKNOWN * ROW),
+        Plan::System(_) | Plan::WorkTableScan(_) => Estimate::new(UNKNOWN, 0.0, UNKNOWN * ROW),
         Plan::Filter(input, filter) => {
-            let share = selectivity::of_all(std::slice::from_ref(filter), &|n| origin(input, n));
+            let share =
+                selectivity::combined_selectivity(std::slice::from_ref(filter), &|n| origin(input, n));
             let input = estimate(input);
             let each = if filter.has_subplan() { input.rows * LOOKUP } else { input.rows * COMPARE };
             Estimate::new(input.rows * share, input.startup, input.total + each)
         }
-        Plan::Project(input, _) => estimate(input).each(COMPARE),
+        Plan::Project(input, _) => estimate(input).plus_per_row(COMPARE),
         Plan::Join(left, right, join) => of_join(left, right, join),
         Plan::Apply(left, right, apply) => {
             let (left, right) = (estimate(left), estimate(right));
-            let rows = if apply.kind.gives_left() { left.rows / 2.0 } else { left.rows * right.rows };
+            let rows = if apply.kind.outputs_left_only() { left.rows / 2.0 } else { left.rows * right.rows };
             Estimate::new(rows, left.startup + right.startup, left.total + left.rows * right.total)
         }
-        Plan::Common(query, _) => {
+        Plan::CteScan(query, _) => {
             let rows = query.estimate().rows;
             Estimate::new(rows, 0.0, rows * EMIT)
         }
@@ -93,15 +94,15 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
         }
         Plan::Aggregate(input, of) => {
             let below = estimate(input);
-            below.first_all(groups(input, of, below.rows), BUILD)
+            below.blocking(groups(input, of, below.rows), BUILD)
         }
-        Plan::Window(input, _) => estimate(input).each(BUILD),
+        Plan::Window(input, _) => estimate(input).plus_per_row(BUILD),
         Plan::Sort(input, _) => {
             let input = estimate(input);
-            input.first_all(input.rows, COMPARE * input.rows.max(2.0).log2())
+            input.blocking(input.rows, COMPARE * input.rows.max(2.0).log2())
         }
         Plan::Copied(input, _) => estimate(input),
-        Plan::Lock(input, _) => estimate(input).each(LOOKUP),
+        Plan::Lock(input, _) => estimate(input).plus_per_row(LOOKUP),
         Plan::Limit(input, limit, offset) => {
             let count = |expr: &Option<std::sync::Arc<Expr>>| {
                 let value = immutable::constant(expr.as_ref()?)?;
@@ -123,12 +124,12 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
         Plan::Distinct(input, types) => {
             let below = estimate(input);
             let columns: Vec<Expr> = (0..types.len()).map(Expr::Column).collect();
-            below.first_all(distinct(input, columns.iter(), below.rows), BUILD)
+            below.blocking(distinct(input, columns.iter(), below.rows), BUILD)
         }
         Plan::DistinctOn(input, keys) => {
             let below = estimate(input);
             let rows = distinct(input, keys.iter().map(|(key, _)| key), below.rows);
-            Estimate { rows, ..below.each(COMPARE) }
+            Estimate { rows, ..below.plus_per_row(COMPARE) }
         }
         Plan::Append(inputs, _) => {
             let all: Vec<Estimate> = inputs.iter().map(estimate).collect();
@@ -152,10 +153,10 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
 }
 
 /// Traces an output column of a plan back to the table column that it comes from.
-pub(super) fn origin(plan: &Plan, column: usize) -> Option<Known<'_>> {
+pub(super) fn origin(plan: &Plan, column: usize) -> Option<TableColumn<'_>> {
     match plan {
         Plan::Scan(scan) => {
-            (column < scan.table.columns.len()).then_some(Known { table: &scan.table, column })
+            (column < scan.table.columns.len()).then_some(TableColumn { table: &scan.table, column })
         }
         Plan::Filter(input, _)
         | Plan::Sort(input, _)
@@ -188,24 +189,25 @@ fn of_scan(scan: &Scan) -> Estimate {
     let all = rows_of(table);
     let mut filters = Vec::new();
     scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut filters));
-    let rows = all * selectivity::of_all(&filters, &|column| Some(Known { table, column }));
+    let rows =
+        all * selectivity::combined_selectivity(&filters, &|column| Some(TableColumn { table, column }));
     match &scan.access {
         Access::Table => Estimate::new(rows, 0.0, all * ROW),
         Access::Inverted(_) => Estimate::new(rows, LOOKUP, LOOKUP + rows * LOOKUP),
-        Access::Index(access) => Estimate::new(rows, LOOKUP, by_index(table, &filters, access)),
-        Access::Few(access, _) => {
-            Estimate::new(rows, LOOKUP, by_index(table, &filters, access).min(all * ROW))
+        Access::Index(access) => Estimate::new(rows, LOOKUP, index_scan_cost(table, &filters, access)),
+        Access::Adaptive(access, _) => {
+            Estimate::new(rows, LOOKUP, index_scan_cost(table, &filters, access).min(all * ROW))
         }
     }
 }
 
 /// Returns the cost of an index scan.
-pub(super) fn by_index(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
+pub(super) fn index_scan_cost(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
     let entered = match access.fixed.last() {
-        Some(Alternatives::Values(values)) => values.len().max(1) as f64,
+        Some(KeyValues::Values(values)) => values.len().max(1) as f64,
         _ => access.bounds.len().max(1) as f64,
     };
-    let found = (rows_of(table) * found_by(table, filters, access)).max(1.0);
+    let found = (rows_of(table) * index_selectivity(table, filters, access)).max(1.0);
     // The more the table's order correlates with the index, the more of the fetched rows are adjacent.
     let first = access.index.columns.first().and_then(|part| part.column());
     let known = first.and_then(|column| table.column_statistics(column));
@@ -214,19 +216,20 @@ pub(super) fn by_index(table: &TableInfo, filters: &[Expr], access: &IndexAccess
 }
 
 /// Returns the fraction of the table's rows that an index scan finds.
-pub(super) fn found_by(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
+pub(super) fn index_selectivity(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
     if access.is_point() && access.subquery().is_none() {
         return 0.0;
     }
-    let led: Vec<Expr> = filters.iter().filter(|filter| access.is_led_by(filter)).cloned().collect();
-    selectivity::of_all(&led, &|column| Some(Known { table, column }))
+    let led: Vec<Expr> =
+        filters.iter().filter(|filter| access.constrains_key_columns(filter)).cloned().collect();
+    selectivity::combined_selectivity(&led, &|column| Some(TableColumn { table, column }))
 }
 
 fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     let (first, second) = (estimate(left), estimate(right));
     let distinct = |plan: &Plan, expr: &Expr, rows: f64| {
         let known = selectivity::column_of(expr).and_then(|n| origin(plan, n));
-        known.map_or(rows / 10.0, Known::distinct).clamp(1.0, rows.max(1.0))
+        known.map_or(rows / 10.0, TableColumn::distinct).clamp(1.0, rows.max(1.0))
     };
     let mut share = 1.0;
     for (a, b, _) in &join.keys {
@@ -240,7 +243,7 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
             None => origin(left, n),
             Some(n) => origin(right, n),
         };
-        share *= selectivity::of_all(std::slice::from_ref(filter), &columns);
+        share *= selectivity::combined_selectivity(std::slice::from_ref(filter), &columns);
     }
     let pairs = first.rows * second.rows * share;
     let found = (second.rows * share).min(1.0);
@@ -253,7 +256,7 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     };
     let looked_up = join.lookup.as_ref().map(|lookup| {
         let each = LOOKUP + second.rows * share * LOOKUP;
-        let is_way = lookup.always || first.rows <= few(rows_of(&lookup.table));
+        let is_way = lookup.always || first.rows <= max_lookup_rows(rows_of(&lookup.table));
         if is_way { first.total + first.rows * each } else { f64::INFINITY }
     });
     let met = if join.keys.is_empty() { first.rows * second.rows * COMPARE } else { first.rows * PROBE };
@@ -267,7 +270,7 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
 
 /// Returns the maximum number of left rows for which an adaptive join uses index lookups into a table of `rows` rows. See
 /// `exec/join`.
-pub(super) fn few(rows: f64) -> f64 {
+pub(super) fn max_lookup_rows(rows: f64) -> f64 {
     (rows * ROW / LOOKUP).min(10_000.0)
 }
 
@@ -279,15 +282,15 @@ fn groups(input: &Plan, of: &Aggregation, rows: f64) -> f64 {
 fn distinct<'e>(input: &Plan, keys: impl Iterator<Item = &'e Expr>, rows: f64) -> f64 {
     let each = |key: &Expr| {
         let known = selectivity::column_of(key).and_then(|n| origin(input, n));
-        known.map_or(200.0, Known::distinct)
+        known.map_or(200.0, TableColumn::distinct)
     };
     keys.map(each).product::<f64>().clamp(1.0, rows)
 }
 
 /// Estimates the width of a plan's output row in bytes.
 pub(crate) fn width(plan: &Plan) -> f64 {
-    let column = |known: Option<Known<'_>>| match known {
-        Some(Known { table, column }) => {
+    let column = |known: Option<TableColumn<'_>>| match known {
+        Some(TableColumn { table, column }) => {
             let ty = table.columns[column].ty;
             let known = table.column_statistics(column).map(|known| known.width);
             known.unwrap_or(if ty.is_fixed() { f64::from(ty.len()) } else { 32.0 })
@@ -312,7 +315,7 @@ pub(crate) fn width(plan: &Plan) -> f64 {
             let keys = keys.map(|n| column(n.and_then(|n| origin(input, n)))).sum::<f64>();
             keys + of.calls.len() as f64 * COMPUTED
         }
-        Plan::Join(left, _, join) if join.kind.gives_left() => width(left),
+        Plan::Join(left, _, join) if join.kind.outputs_left_only() => width(left),
         Plan::Join(left, right, _) => width(left) + width(right),
         Plan::Apply(left, right, _) => width(left) + width(right),
         Plan::Filter(input, _)
@@ -328,9 +331,9 @@ pub(crate) fn width(plan: &Plan) -> f64 {
         Plan::ProjectSet(input, sets) => width(input) + sets.len() as f64 * COMPUTED,
         Plan::Append(inputs, _) => inputs.first().map_or(0.0, width),
         Plan::Values(_, columns) => *columns as f64 * COMPUTED,
-        Plan::Common(query, _) => query.width as f64 * COMPUTED,
+        Plan::CteScan(query, _) => query.width as f64 * COMPUTED,
         Plan::Recursive(base, ..) => width(base),
-        Plan::Working(working) => working.width as f64 * COMPUTED,
+        Plan::WorkTableScan(working) => working.width as f64 * COMPUTED,
         Plan::Functions(items, _) => items.len() as f64 * COMPUTED,
         Plan::System(relation) => relation.columns.len() as f64 * COMPUTED,
     }

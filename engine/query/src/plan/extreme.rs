@@ -14,7 +14,7 @@ use crate::expr::Expr;
 const CALLS_MAX: usize = 8;
 
 /// Plans the aggregation as index scans, if it consists only of `min` and `max` calls that indexes can answer.
-pub(super) fn by_indexes(input: &Rel, of: &Aggregation) -> Option<Plan> {
+pub(super) fn plan_min_max(input: &Rel, of: &Aggregation) -> Option<Plan> {
     if !of.keys.is_empty() || of.calls.is_empty() || of.calls.len() > CALLS_MAX || !is_of_table(input) {
         return None;
     }
@@ -33,7 +33,7 @@ pub(super) fn by_indexes(input: &Rel, of: &Aggregation) -> Option<Plan> {
 fn is_of_table(rel: &Rel) -> bool {
     match rel {
         Rel::Table { locking, .. } => locking.is_none(),
-        Rel::Filter(input, condition) | Rel::Secured(input, condition) => {
+        Rel::Filter(input, condition) | Rel::SecurityBarrier(input, condition) => {
             super::has_only_columns(condition) && is_of_table(input)
         }
         _ => false,
@@ -69,7 +69,7 @@ fn first_entry(input: &Rel, call: &AggregateCall) -> Option<Plan> {
         let one = Arc::new(Expr::Const(Datum::Int8(1)));
         let first = Plan::Limit(Box::new(plan), Some(one), None);
         let keys: Vec<(Expr, SqlType)> = Vec::new();
-        let alone = Aggregation { keys, calls: vec![call.clone()], always: vec![Vec::new()] };
+        let alone = Aggregation { keys, calls: vec![call.clone()], empty_input_groups: vec![Vec::new()] };
         Some(Plan::Aggregate(Box::new(first), Arc::new(alone)))
     })
 }

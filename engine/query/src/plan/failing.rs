@@ -51,11 +51,11 @@ fn may_fail_as(expr: &Expr, ty: Option<SqlType>) -> bool {
         | Expr::IsBool(..)
         | Expr::In(..)
         | Expr::InSubquery(..)
-        | Expr::Extreme(..)
+        | Expr::MinMax(..)
         | Expr::Row(..)
         | Expr::Field(..) => {
             let mut found = false;
-            expr.each_part(&mut |part| found = found || may_fail(part));
+            expr.for_each_child(&mut |part| found = found || may_fail(part));
             found
         }
         _ => true,
@@ -89,7 +89,7 @@ pub(super) fn call_may_fail(call: &AggregateCall) -> bool {
         _ => false,
     };
     !is_total
-        || call.made.is_some()
+        || call.user_defined.is_some()
         || call.args.iter().any(|arg| may_fail_as(arg, ty))
         || call.filter.iter().chain(call.order.iter().map(|by| &by.expr)).any(may_fail)
 }
@@ -99,7 +99,7 @@ pub(super) fn rel_may_fail(rel: &Rel) -> bool {
     let mut found = false;
     match rel {
         // A materialized CTE computes all of its rows in any case.
-        Rel::Common(query, _) => found = query.inlined().is_some_and(rel_may_fail),
+        Rel::CteScan(query, _) => found = query.inlined().is_some_and(rel_may_fail),
         Rel::Aggregate { keys, calls, .. } => {
             found = keys.iter().any(|(key, _)| may_fail(key)) || calls.iter().any(call_may_fail);
         }

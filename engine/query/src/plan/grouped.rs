@@ -5,7 +5,7 @@
 use sextant_values::{Datum, SqlType};
 
 use super::failing::{call_may_fail, may_fail, rel_may_fail};
-use super::subplan::{around, is_led_to_any, is_outer};
+use super::subplan::{has_indexed_correlation, is_outer, rewrite_for_join};
 use crate::bind::{AggregateCall, JoinKind, Rel, SubqueryKind};
 use crate::expr::{Comparison, Expr};
 use crate::subquery::SubPlan;
@@ -15,17 +15,17 @@ const NULLS: [&str; 7] = ["sum", "avg", "min", "max", "bool_and", "bool_or", "ev
 const COUNT: &str = "count";
 
 /// A join with a grouped subquery that replaces a correlated condition.
-pub(super) struct Grouped {
+pub(super) struct GroupedJoin {
     right: Rel,
     on: Expr,
     condition: Expr,
     kind: JoinKind,
 }
 
-impl Grouped {
+impl GroupedJoin {
     /// Applies the join to `rel` and returns the rows that satisfy the original condition.
     pub(super) fn join(self, rel: Rel, width: usize) -> Rel {
-        let Grouped { right, on, condition, kind } = self;
+        let GroupedJoin { right, on, condition, kind } = self;
         let joined = Rel::Join { kind, left: Box::new(rel), right: Box::new(right), on: Some(on) };
         let passing = Rel::Filter(Box::new(joined), condition);
         Rel::Project(Box::new(passing), (0..width).map(Expr::Column).collect())
@@ -33,7 +33,7 @@ impl Grouped {
 }
 
 /// Converts a condition over rows of `width` columns into a join with a grouped subquery, if possible.
-pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
+pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJoin> {
     let mut found: Vec<&SubPlan> = Vec::new();
     subplans(condition, &mut found);
     let [plan] = found[..] else { return None };
@@ -62,7 +62,10 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
         condition.clone().conjuncts(&mut conditions);
         rows = input;
     }
-    if rows.locks_rows() || rows.any(&mut |expr| looks_out(expr)) || is_led_to_any(rows, &conditions) {
+    if rows.locks_rows()
+        || rows.any_expr(&mut |expr| looks_out(expr))
+        || has_indexed_correlation(rows, &conditions)
+    {
         return None;
     }
     // The expressions compared with outer references become the grouping keys.
@@ -79,7 +82,7 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
             (true, false) if !looks_out(&pair.1) => (pair.1, pair.0),
             _ => return None,
         };
-        around(&mut outer, width, plan);
+        rewrite_for_join(&mut outer, width, plan);
         let key = Expr::Column(width + keys.len());
         keys.push((inner, ty));
         on.push(Expr::Compare(Comparison::Eq, ty, Box::new((outer, key))));
@@ -123,7 +126,7 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
         None => rows.clone(),
     };
     let right = Rel::Aggregate { input: Box::new(input), keys, calls: calls.clone(), always: Vec::new() };
-    Some(Grouped { right, on, condition, kind })
+    Some(GroupedJoin { right, on, condition, kind })
 }
 
 /// Whether every evaluation of `expr` evaluates the subquery in it.
@@ -143,14 +146,14 @@ fn subplans<'e>(expr: &'e Expr, out: &mut Vec<&'e SubPlan>) {
     if let Expr::SubPlan(plan) = expr {
         out.push(plan);
     }
-    expr.each_part(&mut |part| subplans(part, out));
+    expr.for_each_child(&mut |part| subplans(part, out));
 }
 
 /// Replaces the subquery in `expr` with `result`.
 fn put(expr: &mut Expr, result: &Expr) {
     match expr {
         Expr::SubPlan(_) => *expr = result.clone(),
-        _ => expr.each_part_mut(&mut |part| put(part, result)),
+        _ => expr.for_each_child_mut(&mut |part| put(part, result)),
     }
 }
 

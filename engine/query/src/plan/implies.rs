@@ -51,9 +51,9 @@ fn is_false_for_null(filter: &Expr, of: &Expr) -> bool {
 }
 
 /// A comparison with a constant: the operand, the operator, the constant and the comparison type.
-type Against<'a> = (&'a Expr, Comparison, &'a Expr, SqlType);
+type ConstComparison<'a> = (&'a Expr, Comparison, &'a Expr, SqlType);
 
-fn against(condition: &Expr) -> Option<Against<'_>> {
+fn against(condition: &Expr) -> Option<ConstComparison<'_>> {
     let Expr::Compare(op, ty, pair) = condition else { return None };
     match (&pair.0, &pair.1) {
         (_, Expr::Const(_)) => Some((&pair.0, *op, &pair.1, *ty)),
@@ -62,7 +62,7 @@ fn against(condition: &Expr) -> Option<Against<'_>> {
     }
 }
 
-fn compare_implies(given: Against<'_>, wanted: Against<'_>) -> bool {
+fn compare_implies(given: ConstComparison<'_>, wanted: ConstComparison<'_>) -> bool {
     use Comparison as C;
     let ((what, op, value, ty), (other, other_op, bound, other_ty)) = (given, wanted);
     let (Expr::Const(value), Expr::Const(bound)) = (value, bound) else { return false };

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{IndexInfo, TableInfo};
-use sextant_values::inverted::Question;
+use sextant_values::inverted::GinStrategy;
 
 use super::implies::implies;
 use super::term::is_value_of;
@@ -15,16 +15,16 @@ use crate::expr::{Comparison, Expr};
 pub struct InvertedAccess {
     pub index: Arc<IndexInfo>,
     /// The row conditions that the index answers, each with its index query. All of them must hold.
-    pub asked: Vec<(Expr, Asked)>,
+    pub conditions: Vec<(Expr, InvertedQuery)>,
 }
 
 /// A query against an inverted index.
 #[derive(Debug)]
-pub enum Asked {
+pub enum InvertedQuery {
     /// A single test: the index column (0-based), the operator and its argument.
-    One(usize, Question, Expr),
-    All(Vec<Asked>),
-    Any(Vec<Asked>),
+    One(usize, GinStrategy, Expr),
+    All(Vec<InvertedQuery>),
+    Any(Vec<InvertedQuery>),
 }
 
 /// Chooses the inverted index that answers the most conditions.
@@ -34,34 +34,37 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr]) -> Option<InvertedAcce
         if index.predicate.as_ref().is_some_and(|predicate| !implies(filters, tree_of(predicate))) {
             continue;
         }
-        let asked = filters.iter().filter_map(|filter| Some((filter.clone(), asked(index, filter)?)));
-        let asked: Vec<(Expr, Asked)> = asked.collect();
-        if asked.len() > best.as_ref().map_or(0, |best| best.asked.len()) {
-            best = Some(InvertedAccess { index: index.clone(), asked });
+        let asked = filters.iter().filter_map(|filter| Some((filter.clone(), index_query(index, filter)?)));
+        let asked: Vec<(Expr, InvertedQuery)> = asked.collect();
+        if asked.len() > best.as_ref().map_or(0, |best| best.conditions.len()) {
+            best = Some(InvertedAccess { index: index.clone(), conditions: asked });
         }
     }
     best
 }
 
-fn asked(index: &IndexInfo, filter: &Expr) -> Option<Asked> {
+fn index_query(index: &IndexInfo, filter: &Expr) -> Option<InvertedQuery> {
     match filter {
         Expr::And(parts) => {
-            let parts: Vec<Asked> = parts.iter().filter_map(|part| asked(index, part)).collect();
-            (!parts.is_empty()).then_some(Asked::All(parts))
+            let parts: Vec<InvertedQuery> =
+                parts.iter().filter_map(|part| index_query(index, part)).collect();
+            (!parts.is_empty()).then_some(InvertedQuery::All(parts))
         }
-        Expr::Or(ways) => ways.iter().map(|way| asked(index, way)).collect::<Option<_>>().map(Asked::Any),
+        Expr::Or(ways) => {
+            ways.iter().map(|way| index_query(index, way)).collect::<Option<_>>().map(InvertedQuery::Any)
+        }
         Expr::Call(call) => match &call.args[..] {
-            [left, right] => one(index, Question::of_symbol(call.function.name)?, left, right),
+            [left, right] => one(index, GinStrategy::of_symbol(call.function.name)?, left, right),
             _ => None,
         },
         Expr::Compare(Comparison::Eq, ty, pair) if ty.is_array() => {
-            one(index, Question::Equals, &pair.0, &pair.1)
+            one(index, GinStrategy::Equals, &pair.0, &pair.1)
         }
         _ => None,
     }
 }
 
-fn one(index: &IndexInfo, question: Question, left: &Expr, right: &Expr) -> Option<Asked> {
+fn one(index: &IndexInfo, question: GinStrategy, left: &Expr, right: &Expr) -> Option<InvertedQuery> {
     let (of, question, about) = match (left.is_stable(), right.is_stable()) {
         (false, true) => (left, question, right),
         (true, false) => (right, question.mirrored()?, left),
@@ -71,5 +74,5 @@ fn one(index: &IndexInfo, question: Question, left: &Expr, right: &Expr) -> Opti
         part.class.is_some_and(|class| class.helps(question)) && is_value_of(part, of)
     };
     let column = index.columns.iter().position(helps)?;
-    Some(Asked::One(column, question, about.clone()))
+    Some(InvertedQuery::One(column, question, about.clone()))
 }

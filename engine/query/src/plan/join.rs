@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_values::SqlType;
 
 use super::apply::Lateral;
-use super::moved::Moved;
+use super::moved::RemappedPlan;
 use super::pushdown::implied;
 use super::{Join, Plan, Request, apply, filtered, lookup, order};
 use crate::bind::{JoinKind, Rel};
@@ -39,7 +39,13 @@ fn resized(needed: Option<Vec<bool>>, given: usize, width: usize) -> Vec<bool> {
     needed
 }
 
-pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, request: Request) -> Moved {
+pub(super) fn build(
+    kind: JoinKind,
+    left: Rel,
+    right: Rel,
+    on: Option<Expr>,
+    request: Request,
+) -> RemappedPlan {
     if kind == JoinKind::Inner {
         return order::build(left, right, on, request);
     }
@@ -49,9 +55,9 @@ pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, req
         // A condition that can suspend must be evaluated in the right side of a nested loop.
         let args = right.outer_arguments();
         let plan = apply::build(Lateral { kind, left, right, args, on }, request);
-        return Moved::whole(plan, if kind.gives_left() { left_width } else { width });
+        return RemappedPlan::whole(plan, if kind.outputs_left_only() { left_width } else { width });
     }
-    let given = if kind.gives_left() { left_width } else { width };
+    let given = if kind.outputs_left_only() { left_width } else { width };
     let needed = Some(resized(request.needed, given, width));
     let mut needed = Request { needed, ..Request::default() };
     let mut conditions = Vec::new();
@@ -88,7 +94,8 @@ pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, req
     }
     let needed = needed.needed.unwrap_or_default();
     let of = |filters, needed: &[bool]| Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
-    let left = super::build_moved(left, of(to_left, &needed[..left_width])).narrowed(&needed[..left_width]);
+    let left =
+        super::build_remapped(left, of(to_left, &needed[..left_width])).narrowed(&needed[..left_width]);
     let left = if kind == JoinKind::Full { left.materialized() } else { left };
     let lookup = match kind {
         JoinKind::Full => None,
@@ -106,20 +113,20 @@ pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, req
     for condition in &mut to_right {
         condition.shift_columns(&|n| n - left_width);
     }
-    let right = super::build_moved(right, of(to_right, &needed[left_width..]));
+    let right = super::build_remapped(right, of(to_right, &needed[left_width..]));
     let right = right.narrowed(&needed[left_width..]);
-    let right = if kind.gives_left() { right } else { right.materialized() };
+    let right = if kind.outputs_left_only() { right } else { right.materialized() };
     let mut columns = left.columns(0);
     columns.extend(right.columns(left.width));
     here.iter_mut().chain(&mut above).for_each(|condition| condition.substitute(&columns));
     let (keys, rest) = keys(here, left.width);
     let (left_width, right_width) = (left.width, right.width);
     let join = Join { kind, keys, filter: Expr::and(rest), left_width, right_width, lookup };
-    let is_whole = left.columns.is_none() && (kind.gives_left() || right.columns.is_none());
+    let is_whole = left.columns.is_none() && (kind.outputs_left_only() || right.columns.is_none());
     columns.truncate(given);
-    Moved {
+    RemappedPlan {
         plan: filtered(Plan::Join(Box::new(left.plan), Box::new(right.plan), Arc::new(join)), above),
-        width: left_width + if kind.gives_left() { 0 } else { right_width },
+        width: left_width + if kind.outputs_left_only() { 0 } else { right_width },
         columns: (!is_whole).then_some(columns),
     }
 }

@@ -4,41 +4,46 @@
 use std::sync::Arc;
 
 use super::{
-    Aggregation, Apply, Join, Plan, Recursion, Request, Ties, apply, computed_before, filtered,
-    is_never_true, join, late,
+    Aggregation, Apply, Join, Plan, Recursion, Request, Ties, apply, filtered, is_never_true, join, late,
+    precompute_in_projection,
 };
-use crate::bind::{AggregateCall, JoinKind, Rel, Windowing};
+use crate::bind::{AggregateCall, JoinKind, Rel, WindowGroup};
 use crate::expr::Expr;
 
 pub(super) fn build(rel: Rel) -> Plan {
     let boxed = |rel: Box<Rel>| Box::new(build(*rel));
     match rel {
         // A locking scan locks the rows that pass its conditions, so the conditions must be pushed down to it.
-        Rel::Filter(..) | Rel::Secured(..) if rel.locks_rows() => super::build(rel, Request::default()),
-        Rel::One
+        Rel::Filter(..) | Rel::SecurityBarrier(..) if rel.locks_rows() => {
+            super::build(rel, Request::default())
+        }
+        Rel::SingleRow
         | Rel::Table { .. }
         | Rel::Values { .. }
         | Rel::Functions(..)
         | Rel::System(_)
-        | Rel::Working(_) => super::build(rel, Request::default()),
+        | Rel::WorkTableScan(_) => super::build(rel, Request::default()),
         Rel::Filter(input, condition) if is_never_true(&condition) => Plan::nothing(input.width()),
-        Rel::Filter(input, condition) | Rel::Secured(input, condition) => {
+        Rel::Filter(input, condition) | Rel::SecurityBarrier(input, condition) => {
             Plan::Filter(boxed(input), Arc::new(condition))
         }
         Rel::Lock(input, marks) => Plan::Lock(Arc::new(build(*input)), Arc::new(marks)),
-        Rel::Copied(input, alias) => Plan::Copied(boxed(input), alias),
+        Rel::RowCopy(input, alias) => Plan::Copied(boxed(input), alias),
         Rel::ProjectSet(input, sets) => Plan::ProjectSet(boxed(input), Arc::new(sets)),
         Rel::Project(input, exprs) => Plan::Project(boxed(input), Arc::new(exprs)),
         Rel::Join { kind, left, right, on } => joined(kind, *left, *right, on),
         Rel::Apply { kind, left, right, args, on } => lateral(kind, *left, *right, args, on),
-        Rel::Common(query, args) => Plan::Common(query, Arc::new(args)),
+        Rel::CteScan(query, args) => Plan::CteScan(query, Arc::new(args)),
         Rel::Recursive { base, step, working, distinct } => {
             Plan::Recursive(boxed(base), Arc::new(build(*step)), Arc::new(Recursion { working, distinct }))
         }
         Rel::Aggregate { input, mut keys, mut calls, always } => {
             let of_calls = calls.iter_mut().flat_map(AggregateCall::exprs_mut);
-            let input = computed_before(*input, keys.iter_mut().map(|(key, _)| key).chain(of_calls));
-            Plan::Aggregate(Box::new(build(input)), Arc::new(Aggregation { keys, calls, always }))
+            let input = precompute_in_projection(*input, keys.iter_mut().map(|(key, _)| key).chain(of_calls));
+            Plan::Aggregate(
+                Box::new(build(input)),
+                Arc::new(Aggregation { keys, calls, empty_input_groups: always }),
+            )
         }
         Rel::Window { input, windowing } => window(*input, windowing),
         // SQL defines when volatile columns are computed, so the rewrites in `late` are not optional.
@@ -52,7 +57,7 @@ pub(super) fn build(rel: Rel) -> Plan {
             }
             rel => build(rel),
         },
-        Rel::Ties { input, keys, limit, offset } => {
+        Rel::LimitWithTies { input, keys, limit, offset } => {
             Plan::Ties(boxed(input), Arc::new(Ties { keys, limit, offset }))
         }
         Rel::Distinct(input, types) => Plan::Distinct(boxed(input), Arc::new(types)),
@@ -85,7 +90,7 @@ fn joined(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>) -> Plan {
 
 fn lateral(kind: JoinKind, left: Rel, right: Rel, mut args: Vec<Expr>, mut on: Option<Expr>) -> Plan {
     let (left_width, right_width) = (left.width(), right.width());
-    on.iter_mut().for_each(|on| apply::enter(on, left_width, &mut args));
+    on.iter_mut().for_each(|on| apply::parameterize_condition(on, left_width, &mut args));
     let right = filtered(build(right), on.into_iter().collect());
     Plan::Apply(
         Box::new(build(left)),
@@ -94,9 +99,10 @@ fn lateral(kind: JoinKind, left: Rel, right: Rel, mut args: Vec<Expr>, mut on: O
     )
 }
 
-fn window(input: Rel, mut windowing: Windowing) -> Plan {
+fn window(input: Rel, mut windowing: WindowGroup) -> Plan {
     let width = input.width();
-    let input = computed_before(input, windowing.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut()));
+    let input =
+        precompute_in_projection(input, windowing.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut()));
     let results = input.width()..input.width() + windowing.calls.len();
     let columns = (0..width).chain(results).map(Expr::Column).collect();
     Plan::Project(Box::new(Plan::Window(Box::new(build(input)), Arc::new(windowing))), Arc::new(columns))

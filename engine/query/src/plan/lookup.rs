@@ -9,7 +9,7 @@ use std::sync::Arc;
 use sextant_catalog::TableInfo;
 
 use super::access::Access;
-use super::apply::enter;
+use super::apply::parameterize_condition;
 use super::{Apply, Plan, Request, access, moved};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
@@ -35,7 +35,7 @@ pub(super) fn build(
     has_keys: bool,
 ) -> Option<Lookup> {
     let rows = match right {
-        Rel::Secured(rows, _) => rows.as_ref(),
+        Rel::SecurityBarrier(rows, _) => rows.as_ref(),
         rows => rows,
     };
     let Rel::Table { table, locking: None, .. } = rows else { return None };
@@ -43,7 +43,7 @@ pub(super) fn build(
     let (mut equal, mut ranges) = (Vec::new(), Vec::new());
     for condition in conditions {
         let mut condition = condition.clone();
-        enter(&mut condition, left_width, &mut args);
+        parameterize_condition(&mut condition, left_width, &mut args);
         if condition.any(&mut |part| matches!(part, Expr::Outer(_))) {
             match condition {
                 Expr::Compare(Comparison::Eq, ..) => equal.push(condition.clone()),
@@ -60,7 +60,7 @@ pub(super) fn build(
     }
     let request = Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
     let plan = super::build(right.clone(), request);
-    let (plan, right_width) = match moved::kept(needed) {
+    let (plan, right_width) = match moved::narrowed_columns(needed) {
         Some(kept) => (moved::with_columns(plan, &kept), kept.len()),
         None => (plan, right.width()),
     };

@@ -30,26 +30,25 @@ mod window;
 
 use std::sync::Arc;
 
-pub use access::{Access, Alternatives, Bounds, IndexAccess};
+pub use access::{Access, Bounds, IndexAccess, KeyValues};
 pub(crate) use estimate::{Estimate, estimate};
-pub use explain::{Format, Shown, Value};
+pub use explain::{ExplainOutput, Format, Value};
 pub(crate) use implies::implies;
-pub use inverted::{Asked, InvertedAccess};
+pub use inverted::{InvertedAccess, InvertedQuery};
 pub use lookup::Lookup;
 pub use prune::Pruning;
 use sextant_catalog::{Partitions, TableInfo};
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType, TextOrder};
-pub use watch::{Seen, Watch, millis};
+pub use watch::{Instrumentation, NodeStatistics, millis};
 
 use self::apply::Lateral;
-use self::moved::Moved;
+use self::moved::RemappedPlan;
 use self::subplan::AsJoin;
 use super::bind::{
-    AggregateCall, CommonQuery, JoinKind, LockMark, Rel, RowLocking, SetOperation, SortKey, Windowing,
-    WorkingTable,
+    AggregateCall, Cte, JoinKind, LockMark, Rel, RowLocking, SetOperation, SortKey, WindowGroup, WorkingTable,
 };
-use super::expr::{Expr, RowsItem};
+use super::expr::{Expr, FunctionScanItem};
 use crate::expr::immutable;
 use crate::session::debug_switches::Rewrites;
 use crate::system::SystemRelation;
@@ -64,7 +63,7 @@ pub struct Scan {
     /// against them.
     pub filter: Option<Expr>,
     /// Whether the access path enforces the whole filter, so that every row with a key in its ranges passes.
-    pub answered: bool,
+    pub index_enforces_filter: bool,
     /// The columns that the query uses. The others are not decoded.
     pub wanted: Vec<bool>,
     /// The wanted columns whose out-of-line values are fetched.
@@ -123,7 +122,7 @@ pub struct Aggregation {
     pub keys: Vec<(Expr, SqlType)>,
     pub calls: Vec<AggregateCall>,
     /// The keys of groups that exist even without input rows.
-    pub always: Vec<Vec<Datum>>,
+    pub empty_input_groups: Vec<Vec<Datum>>,
 }
 
 /// A node of a physical query plan.
@@ -133,9 +132,9 @@ pub enum Plan {
     Scan(Arc<Scan>),
     Values(Arc<Vec<Vec<Expr>>>, usize),
     /// A function scan over one or more functions. The flag is true for WITH ORDINALITY.
-    Functions(Arc<Vec<RowsItem>>, bool),
+    Functions(Arc<Vec<FunctionScanItem>>, bool),
     /// Evaluates set-returning functions for each input row.
-    ProjectSet(Box<Plan>, Arc<Vec<RowsItem>>),
+    ProjectSet(Box<Plan>, Arc<Vec<FunctionScanItem>>),
     System(&'static SystemRelation),
     Filter(Box<Plan>, Arc<Expr>),
     Project(Box<Plan>, Arc<Vec<Expr>>),
@@ -144,12 +143,12 @@ pub enum Plan {
     /// A nested loop that runs the right input once for each left row.
     Apply(Box<Plan>, Arc<Plan>, Arc<Apply>),
     /// A scan of a materialized CTE, with its outer references.
-    Common(Arc<CommonQuery>, Arc<Vec<Expr>>),
+    CteScan(Arc<Cte>, Arc<Vec<Expr>>),
     /// A recursive union of a non-recursive term and a recursive term.
     Recursive(Box<Plan>, Arc<Plan>, Arc<Recursion>),
-    Working(Arc<WorkingTable>),
+    WorkTableScan(Arc<WorkingTable>),
     Aggregate(Box<Plan>, Arc<Aggregation>),
-    Window(Box<Plan>, Arc<Windowing>),
+    Window(Box<Plan>, Arc<WindowGroup>),
     Sort(Box<Plan>, Arc<Vec<SortKey>>),
     /// Row locking. The input is shared because a concurrently updated row is rechecked by running it again.
     Lock(Arc<Plan>, Arc<Vec<LockMark>>),
@@ -174,7 +173,7 @@ impl Plan {
     }
 
     /// Returns the node's identity for instrumentation. This is its address, which is stable because plans do not move.
-    pub fn place(&self) -> usize {
+    pub fn node_id(&self) -> usize {
         match self {
             Plan::Scan(scan) => Arc::as_ptr(scan).addr(),
             other => std::ptr::from_ref(other).addr(),
@@ -274,7 +273,7 @@ pub fn plan_target(
         fetched: (0..table.columns.len()).map(|n| looked_at.contains(&n)).collect(),
         table,
         alias,
-        answered: access.answers(&filters),
+        index_enforces_filter: access.enforces_all(&filters),
         access,
         filter: Expr::and(filters),
         locking: None,
@@ -293,7 +292,7 @@ fn filtered(plan: Plan, filters: Vec<Expr>) -> Plan {
 
 fn build(rel: Rel, mut request: Request) -> Plan {
     match rel {
-        Rel::One => filtered(Plan::One, request.filters),
+        Rel::SingleRow => filtered(Plan::One, request.filters),
         Rel::Table { table, alias, locking, with_id } => scan(table, alias, (locking, with_id), request),
         Rel::Lock(input, marks) => {
             // Outer filters stay above the lock, so the input holds exactly the conditions used for rechecks.
@@ -302,30 +301,30 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             let plan = Plan::Lock(Arc::new(build(*input, inner)), Arc::new(marks));
             filtered(plan, filters)
         }
-        Rel::Copied(input, alias) => Plan::Copied(Box::new(build(*input, request)), alias),
+        Rel::RowCopy(input, alias) => Plan::Copied(Box::new(build(*input, request)), alias),
         Rel::Values { rows, width } => filtered(Plan::Values(Arc::new(rows), width), request.filters),
         Rel::System(relation) => filtered(Plan::System(relation), request.filters),
         Rel::Functions(items, ordinality) => {
             filtered(Plan::Functions(Arc::new(items), ordinality), request.filters)
         }
         Rel::ProjectSet(input, sets) => project_set(*input, sets, request),
-        Rel::Secured(input, condition) => secured(*input, condition, request),
+        Rel::SecurityBarrier(input, condition) => secured(*input, condition, request),
         Rel::Project(input, exprs) => project(*input, exprs, request),
-        rel @ (Rel::Join { .. } | Rel::Filter(..)) => build_moved(rel, request).restored(),
+        rel @ (Rel::Join { .. } | Rel::Filter(..)) => build_remapped(rel, request).restored(),
         Rel::Aggregate { input, keys, calls, always } => {
-            aggregate::build(*input, Aggregation { keys, calls, always }, request)
+            aggregate::build(*input, Aggregation { keys, calls, empty_input_groups: always }, request)
         }
         Rel::Window { input, windowing } => window::build(*input, windowing, request),
         Rel::Apply { kind, left, right, args, on } => {
             apply::build(Lateral { kind, left: *left, right: *right, args, on }, request)
         }
-        Rel::Common(query, args) => common(query, args, request),
+        Rel::CteScan(query, args) => common(query, args, request),
         Rel::Recursive { base, step, working, distinct } => {
             let recursion = Arc::new(Recursion { working, distinct });
             let plan = Plan::Recursive(Box::new(whole(*base)), Arc::new(whole(*step)), recursion);
             filtered(plan, request.filters)
         }
-        Rel::Working(table) => filtered(Plan::Working(table), request.filters),
+        Rel::WorkTableScan(table) => filtered(Plan::WorkTableScan(table), request.filters),
         Rel::Sort(input, keys) => match late::above_sort(*input, keys) {
             Rel::Sort(input, keys) => sort(*input, keys, request),
             rel => build(rel, request),
@@ -339,7 +338,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             }
             rel => build(rel, request),
         },
-        Rel::Ties { input, keys, limit, offset } => {
+        Rel::LimitWithTies { input, keys, limit, offset } => {
             let filters = request.keep_filters(input.width());
             keys.iter().for_each(|key| request.mark(input.width(), &key.expr));
             let plan = Plan::Ties(Box::new(build(*input, request)), Arc::new(Ties { keys, limit, offset }));
@@ -374,22 +373,22 @@ fn build(rel: Rel, mut request: Request) -> Plan {
 }
 
 /// Like `build`, but the plan may reorder or drop columns.
-fn build_moved(rel: Rel, request: Request) -> Moved {
+fn build_remapped(rel: Rel, request: Request) -> RemappedPlan {
     match rel {
         Rel::Join { kind, left, right, on } => join::build(kind, *left, *right, on, request),
         Rel::Filter(input, condition) => filter(*input, condition, request),
         other => {
             let width = other.width();
-            Moved::whole(build(other, request), width)
+            RemappedPlan::whole(build(other, request), width)
         }
     }
 }
 
 /// Plans a filter by pushing its conditions down. Conditions with subqueries are converted to joins where that is better.
-fn filter(input: Rel, condition: Expr, mut request: Request) -> Moved {
+fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
     let width = input.width();
-    if is_never_true(&condition) && !matches!(input, Rel::One) {
-        return Moved::whole(Plan::nothing(width), width);
+    if is_never_true(&condition) && !matches!(input, Rel::SingleRow) {
+        return RemappedPlan::whole(Plan::nothing(width), width);
     }
     request.mark(width, &condition);
     // The filter's own conditions come first, because they may guard the outer ones against errors.
@@ -397,7 +396,7 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> Moved {
     if !condition.has_subplan() {
         condition.conjuncts(&mut request.filters);
         request.filters.extend(outer);
-        return build_moved(input, request);
+        return build_remapped(input, request);
     }
     let (mut conditions, mut plain, mut rel) = (Vec::new(), Vec::new(), input);
     condition.conjuncts(&mut conditions);
@@ -406,14 +405,14 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> Moved {
             Some(AsJoin { kind, right, on }) => {
                 rel = Rel::Join { kind, left: Box::new(rel), right: Box::new(right), on: Some(on) };
             }
-            None => match grouped::grouped(&condition, width) {
+            None => match grouped::as_grouped_join(&condition, width) {
                 Some(grouped) => rel = grouped.join(rel, width),
                 None => plain.push(condition),
             },
         }
     }
     request.filters.extend(plain.into_iter().chain(outer));
-    build_moved(rel, request)
+    build_remapped(rel, request)
 }
 
 /// Whether a condition is constantly false or NULL. Client tools use `WHERE 1 = 0` to get a query's columns and expect it not to
@@ -452,13 +451,14 @@ fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
 }
 
 /// Plans a CTE reference, either inlined or as a scan of the materialized result.
-fn common(query: Arc<CommonQuery>, args: Vec<Expr>, request: Request) -> Plan {
+fn common(query: Arc<Cte>, args: Vec<Expr>, request: Request) -> Plan {
     match query.inlined().cloned() {
         Some(rel) if args.is_empty() => build(rel, request),
-        Some(right) => {
-            apply::build(Lateral { kind: JoinKind::Inner, left: Rel::One, right, args, on: None }, request)
-        }
-        None => filtered(Plan::Common(query, Arc::new(args)), request.filters),
+        Some(right) => apply::build(
+            Lateral { kind: JoinKind::Inner, left: Rel::SingleRow, right, args, on: None },
+            request,
+        ),
+        None => filtered(Plan::CteScan(query, Arc::new(args)), request.filters),
     }
 }
 
@@ -471,9 +471,9 @@ fn partitions(of: &Arc<Partitions>, inputs: Vec<Rel>, width: usize, request: &Re
     let mut plans: Vec<Plan> = inputs.map(each).collect();
     match plans.len() {
         0 => Plan::nothing(width),
-        1 if !pruning.has_more() => plans.remove(0),
+        1 if !pruning.needs_run_time_pruning() => plans.remove(0),
         _ => {
-            let pruning = pruning.has_more().then(|| Arc::new(pruning));
+            let pruning = pruning.needs_run_time_pruning().then(|| Arc::new(pruning));
             Plan::Append(plans, pruning)
         }
     }
@@ -506,7 +506,7 @@ fn scan(
     for n in access.indexes().iter().flat_map(|of| &of.index.inputs) {
         wanted[*n] = true;
     }
-    let answered = access.answers(&filters);
+    let answered = access.enforces_all(&filters);
     let filter = Expr::and(filters);
     let fetched = wanted.clone();
     let in_row_order = request.order.is_empty() || !access.ordering().starts_with(&request.order);
@@ -515,7 +515,7 @@ fn scan(
         alias,
         access,
         filter,
-        answered,
+        index_enforces_filter: answered,
         wanted,
         fetched,
         locking,
@@ -554,13 +554,13 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
             _ => break,
         }
     }
-    let input = build_moved(input, below);
-    exprs.iter_mut().for_each(|expr| input.enter(expr));
+    let input = build_remapped(input, below);
+    exprs.iter_mut().for_each(|expr| input.remap(expr));
     filtered(Plan::Project(Box::new(input.plan), Arc::new(exprs)), kept)
 }
 
 /// Plans set-returning functions in a select list. Conditions on the input's columns are applied before the rows are expanded.
-fn project_set(input: Rel, sets: Vec<RowsItem>, request: Request) -> Plan {
+fn project_set(input: Rel, sets: Vec<FunctionScanItem>, request: Request) -> Plan {
     let width = input.width();
     let is_below = |filter: &Expr| {
         let mut columns = Vec::new();
@@ -585,7 +585,7 @@ fn has_only_columns(expr: &Expr) -> bool {
 
 /// Moves the expressions that are volatile or may suspend into a projection over `input`, and replaces them with column
 /// references.
-fn computed_before<'e>(input: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
+fn precompute_in_projection<'e>(input: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
     let width = input.width();
     let mut columns: Vec<Expr> = (0..width).map(Expr::Column).collect();
     for expr in exprs.filter(|expr| expr.has_subplan() || expr.is_volatile()) {

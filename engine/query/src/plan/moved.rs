@@ -9,7 +9,7 @@ use super::Plan;
 use crate::expr::Expr;
 
 /// A plan together with the mapping from the relation's columns to the plan's output.
-pub(super) struct Moved {
+pub(super) struct RemappedPlan {
     pub(super) plan: Plan,
     /// The number of columns in the plan's output.
     pub(super) width: usize,
@@ -17,14 +17,14 @@ pub(super) struct Moved {
     pub(super) columns: Option<Vec<Expr>>,
 }
 
-impl Moved {
+impl RemappedPlan {
     /// Wraps a plan whose columns are all in their original positions.
-    pub(super) fn whole(plan: Plan, width: usize) -> Moved {
-        Moved { plan, width, columns: None }
+    pub(super) fn whole(plan: Plan, width: usize) -> RemappedPlan {
+        RemappedPlan { plan, width, columns: None }
     }
 
     /// Rewrites an expression over the relation into one over the plan's output.
-    pub(super) fn enter(&self, expr: &mut Expr) {
+    pub(super) fn remap(&self, expr: &mut Expr) {
         if let Some(columns) = &self.columns {
             expr.substitute(columns);
         }
@@ -43,19 +43,19 @@ impl Moved {
     }
 
     /// Drops the unused columns, if that makes the rows significantly narrower.
-    pub(super) fn narrowed(self, needed: &[bool]) -> Moved {
+    pub(super) fn narrowed(self, needed: &[bool]) -> RemappedPlan {
         if self.columns.is_some() {
             return self;
         }
-        let Some(kept) = kept(needed) else { return self };
+        let Some(kept) = narrowed_columns(needed) else { return self };
         let mut columns = vec![Expr::Const(Datum::Null); self.width];
         kept.iter().enumerate().for_each(|(place, n)| columns[*n] = Expr::Column(place));
-        Moved { width: kept.len(), plan: with_columns(self.plan, &kept), columns: Some(columns) }
+        RemappedPlan { width: kept.len(), plan: with_columns(self.plan, &kept), columns: Some(columns) }
     }
 
     /// Evaluates every computed column inside the plan. The nullable side of an outer join needs this: computed above the join, a
     /// constant or a COALESCE would not be NULL for a row without a match.
-    pub(super) fn materialized(self) -> Moved {
+    pub(super) fn materialized(self) -> RemappedPlan {
         let is_computed = |expr: &Expr| !matches!(expr, Expr::Column(_) | Expr::Const(Datum::Null));
         let mut columns = match self.columns {
             Some(columns) if columns.iter().any(is_computed) => columns,
@@ -65,7 +65,7 @@ impl Moved {
         for column in columns.iter_mut().filter(|column| !matches!(column, Expr::Const(Datum::Null))) {
             exprs.push(std::mem::replace(column, Expr::Column(exprs.len())));
         }
-        Moved {
+        RemappedPlan {
             width: exprs.len(),
             plan: Plan::Project(Box::new(self.plan), Arc::new(exprs)),
             columns: Some(columns),
@@ -82,7 +82,7 @@ impl Moved {
 }
 
 /// Returns the needed columns, or `None` if dropping the others is not worth an extra projection.
-pub(super) fn kept(needed: &[bool]) -> Option<Vec<usize>> {
+pub(super) fn narrowed_columns(needed: &[bool]) -> Option<Vec<usize>> {
     let kept: Vec<usize> = (0..needed.len()).filter(|n| needed[*n]).collect();
     (needed.len() - kept.len() > 2).then_some(kept)
 }

@@ -4,7 +4,7 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-use sextant_catalog::{Limit, Part, PartitionBound, Partitions, against};
+use sextant_catalog::{PartitionBound, PartitionEntry, Partitions, RangeLimit, compare_to_range_bound};
 use sextant_values::{Datum, SqlResult, compare};
 
 use super::access::{Bound, Bounds};
@@ -38,7 +38,7 @@ impl Pruning {
     pub(super) fn new(of: &Arc<Partitions>, filters: &[Expr]) -> Pruning {
         let terms: Vec<Term<'_>> = filters.iter().flat_map(terms).collect();
         let restrictions = of.partitioning.keys.iter().map(|key| {
-            let own = terms.iter().filter(|term| term.is_of(key));
+            let own = terms.iter().filter(|term| term.matches_index_column(key));
             own.filter_map(|term| match &term.kind {
                 TermKind::Compare(Comparison::Eq, value) => Some(Restriction::OneOf(vec![(*value).clone()])),
                 TermKind::Compare(op, value) => {
@@ -73,7 +73,7 @@ impl Pruning {
     }
 
     /// Whether run-time values may prune more partitions.
-    pub(super) fn has_more(&self) -> bool {
+    pub(super) fn needs_run_time_pruning(&self) -> bool {
         let open = |expr: &Expr| !matches!(expr, Expr::Const(_));
         let end = |bound: &Bound| bound.as_ref().is_some_and(|(value, _)| open(value));
         self.restrictions.iter().flatten().any(|restriction| match restriction {
@@ -83,20 +83,20 @@ impl Pruning {
     }
 
     /// Prunes at run time. Returns whether each planned partition, in plan order, may contain matching rows.
-    pub fn now(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<bool>> {
+    pub fn prune_at_run_time(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<bool>> {
         // An evaluation error is ignored here and raised by the row that needs the value.
         let known = |expr: &Expr| expr.eval(&[], cx).ok().map(std::borrow::Cow::into_owned);
         Ok(self.planned.iter().map(|n| self.may_have(&self.of.parts[*n], &known)).collect())
     }
 
-    fn may_have(&self, part: &Part, known: Known<'_>) -> bool {
+    fn may_have(&self, part: &PartitionEntry, known: Known<'_>) -> bool {
         self.of.broken.is_some() || self.may_go_on(part, &mut Vec::new(), known)
     }
 
     /// Whether the partition may contain matching rows whose leading key columns equal `prefix`.
-    fn may_go_on(&self, part: &Part, prefix: &mut Vec<Datum>, known: Known<'_>) -> bool {
+    fn may_go_on(&self, part: &PartitionEntry, prefix: &mut Vec<Datum>, known: Known<'_>) -> bool {
         let Some(restrictions) = self.restrictions.get(prefix.len()) else {
-            return self.of.part_of(prefix).is_some_and(|found| std::ptr::eq(found, part));
+            return self.of.partition_for_key(prefix).is_some_and(|found| std::ptr::eq(found, part));
         };
         let fixed = restrictions.iter().find_map(|restriction| match restriction {
             Restriction::OneOf(values) if values.len() <= VALUES_MAX => {
@@ -148,18 +148,19 @@ impl Pruning {
     /// Whether the partition range `from..to` contains keys that start with `prefix` and whose next column lies within `ranges`.
     fn may_touch(
         &self,
-        (from, to): (&[Limit], &[Limit]),
+        (from, to): (&[RangeLimit], &[RangeLimit]),
         prefix: &[Datum],
         ranges: &[&[Bounds]],
         known: Known<'_>,
     ) -> bool {
         let (keys, at) = (&self.of.partitioning.keys, prefix.len());
-        let (above, below) = (against(prefix, from, keys), against(prefix, to, keys));
+        let (above, below) =
+            (compare_to_range_bound(prefix, from, keys), compare_to_range_bound(prefix, to, keys));
         if above.is_lt() || below.is_gt() {
             return false;
         }
-        let against_next = |value: &Datum, limit: &Limit| {
-            against(std::slice::from_ref(value), std::slice::from_ref(limit), &keys[at..])
+        let against_next = |value: &Datum, limit: &RangeLimit| {
+            compare_to_range_bound(std::slice::from_ref(value), std::slice::from_ref(limit), &keys[at..])
         };
         let touches = |range: &Bounds| {
             let value = |bound: &Bound| {

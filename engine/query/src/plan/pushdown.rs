@@ -29,7 +29,7 @@ fn treats_equals_alike(expr: &Expr, key_type: &dyn Fn(usize) -> Option<SqlType>)
         Expr::In(needle, list, ty, _) => compared(needle, *ty) && list.iter().all(|item| compared(item, *ty)),
         _ => {
             let mut all = true;
-            expr.each_part(&mut |part| all = all && treats_equals_alike(part, key_type));
+            expr.for_each_child(&mut |part| all = all && treats_equals_alike(part, key_type));
             all
         }
     }

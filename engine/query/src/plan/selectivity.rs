@@ -22,15 +22,15 @@ const VALUES: f64 = 200.0;
 
 /// A table column whose statistics can be looked up.
 #[derive(Clone, Copy)]
-pub(super) struct Known<'a> {
+pub(super) struct TableColumn<'a> {
     pub(super) table: &'a TableInfo,
     pub(super) column: usize,
 }
 
 /// Maps an input column to the table column that it comes from.
-pub(super) type Columns<'c, 'a> = &'c dyn Fn(usize) -> Option<Known<'a>>;
+pub(super) type Columns<'c, 'a> = &'c dyn Fn(usize) -> Option<TableColumn<'a>>;
 
-impl<'a> Known<'a> {
+impl<'a> TableColumn<'a> {
     fn statistics(self) -> Option<&'a ColumnStatistics> {
         self.table.column_statistics(self.column)
     }
@@ -51,7 +51,7 @@ impl<'a> Known<'a> {
 }
 
 /// Estimates the combined selectivity of `filters`.
-pub(super) fn of_all(filters: &[Expr], columns: Columns<'_, '_>) -> f64 {
+pub(super) fn combined_selectivity(filters: &[Expr], columns: Columns<'_, '_>) -> f64 {
     // The lower and upper bounds on a column are estimated together as one range.
     let mut ranges: Vec<(usize, Option<f64>, Option<f64>, f64)> = Vec::new();
     let mut share = 1.0;
@@ -60,7 +60,7 @@ pub(super) fn of_all(filters: &[Expr], columns: Columns<'_, '_>) -> f64 {
             share *= of(filter, columns);
             continue;
         };
-        let known = columns(n).and_then(Known::statistics);
+        let known = columns(n).and_then(TableColumn::statistics);
         let below = known.zip(value).and_then(|(known, value)| below(known, &value));
         let at = match ranges.iter().position(|(column, ..)| *column == n) {
             Some(at) => at,
@@ -152,12 +152,12 @@ pub(super) fn column_of(expr: &Expr) -> Option<usize> {
 fn of(filter: &Expr, columns: Columns<'_, '_>) -> f64 {
     let share = match filter {
         Expr::Const(value) => f64::from(u8::from(*value == Datum::Bool(true))),
-        Expr::And(parts) => of_all(parts, columns),
+        Expr::And(parts) => combined_selectivity(parts, columns),
         Expr::Or(parts) => 1.0 - parts.iter().map(|part| 1.0 - of(part, columns)).product::<f64>(),
         Expr::Not(part) => 1.0 - of(part, columns),
         Expr::Compare(op, _, pair) => compared(*op, filter, pair, columns),
         Expr::IsNull(not, part) => {
-            let known = column_of(part).and_then(columns).and_then(Known::statistics);
+            let known = column_of(part).and_then(columns).and_then(TableColumn::statistics);
             let nulls = known.map_or(EQUAL, |known| known.nulls);
             if *not { 1.0 - nulls } else { nulls }
         }
@@ -180,7 +180,7 @@ fn of(filter: &Expr, columns: Columns<'_, '_>) -> f64 {
         }
         Expr::Quantified(_) => 10.0 * EQUAL,
         Expr::SubPlan(_) => 0.5,
-        _ => tried(filter, columns).unwrap_or(OTHER),
+        _ => sampled_selectivity(filter, columns).unwrap_or(OTHER),
     };
     share.clamp(1e-9, 1.0)
 }
@@ -191,10 +191,10 @@ fn compared(op: Comparison, filter: &Expr, pair: &(Expr, Expr), columns: Columns
         return match op {
             Comparison::Eq => equal(known, value.as_ref()),
             Comparison::Ne => 1.0 - equal(known, value.as_ref()),
-            _ => of_all(std::slice::from_ref(filter), columns),
+            _ => combined_selectivity(std::slice::from_ref(filter), columns),
         };
     }
-    let distinct = |expr: &Expr| column_of(expr).and_then(columns).map(Known::distinct);
+    let distinct = |expr: &Expr| column_of(expr).and_then(columns).map(TableColumn::distinct);
     let equal = match (distinct(&pair.0), distinct(&pair.1)) {
         (Some(a), Some(b)) => 1.0 / a.max(b),
         (Some(n), None) | (None, Some(n)) => 1.0 / n,
@@ -203,12 +203,12 @@ fn compared(op: Comparison, filter: &Expr, pair: &(Expr, Expr), columns: Columns
     match op {
         Comparison::Eq => equal,
         Comparison::Ne => 1.0 - equal,
-        _ => tried(filter, columns).unwrap_or(BEYOND),
+        _ => sampled_selectivity(filter, columns).unwrap_or(BEYOND),
     }
 }
 
 /// Estimates the selectivity of `column = value`, where the value may be unknown.
-fn equal(known: Option<Known<'_>>, value: Option<&Value>) -> f64 {
+fn equal(known: Option<TableColumn<'_>>, value: Option<&Value>) -> f64 {
     let Some(known) = known else { return EQUAL };
     let any = 1.0 / known.distinct();
     let (Some(statistics), Some(value)) = (known.statistics(), value) else { return any };
@@ -277,7 +277,7 @@ fn scalar(value: &Datum) -> Option<f64> {
 
 /// Estimates the selectivity of a single-column condition, such as a substring match, by evaluating it on the most common values
 /// and histogram bounds.
-fn tried(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64> {
+fn sampled_selectivity(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64> {
     let mut asked = Vec::new();
     filter.columns(&mut asked);
     asked.sort_unstable();

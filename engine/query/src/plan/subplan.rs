@@ -38,15 +38,15 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
     }
     let (rel, first) = stripped(bound.rel.clone(), equal.is_some())?;
     let (right, mut conditions) = without_outer(rel)?;
-    if is_led_to(&right, &conditions) {
+    if is_join_with_indexed_correlation(&right, &conditions) {
         return None;
     }
     for condition in &mut conditions {
-        around(condition, width, plan);
+        rewrite_for_join(condition, width, plan);
     }
     if let Some((left, test)) = equal {
         let mut element = first?;
-        around(&mut element, width, plan);
+        rewrite_for_join(&mut element, width, plan);
         let mut test = test.clone();
         test.substitute(&[left.clone(), element]);
         take_fields(&mut test);
@@ -86,7 +86,7 @@ fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
         rel = *input;
     }
     let mut looks_out = |expr: &Expr| expr.any(&mut |part| matches!(part, Expr::Outer(_)));
-    if rel.locks_rows() || rel.any(&mut looks_out) || conditions.iter().any(Expr::has_subplan) {
+    if rel.locks_rows() || rel.any_expr(&mut looks_out) || conditions.iter().any(Expr::has_subplan) {
         return None;
     }
     Some((rel, conditions))
@@ -94,8 +94,8 @@ fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
 
 /// Whether `rel` is a join whose rows an outer value can find by index. A single table does not count, because the adaptive join
 /// does its own lookups.
-fn is_led_to(rel: &Rel, conditions: &[Expr]) -> bool {
-    matches!(rel, Rel::Join { .. }) && is_led_to_any(rel, conditions)
+fn is_join_with_indexed_correlation(rel: &Rel, conditions: &[Expr]) -> bool {
+    matches!(rel, Rel::Join { .. }) && has_indexed_correlation(rel, conditions)
 }
 
 /// Whether `expr` has outer references and no references to the subquery's own columns.
@@ -106,7 +106,7 @@ pub(super) fn is_outer(expr: &Expr) -> bool {
 }
 
 /// Whether one of `conditions` equates an outer value with an indexed column of `rel`.
-pub(super) fn is_led_to_any(rel: &Rel, conditions: &[Expr]) -> bool {
+pub(super) fn has_indexed_correlation(rel: &Rel, conditions: &[Expr]) -> bool {
     let leads = |condition: &Expr| match condition {
         Expr::Compare(Comparison::Eq, _, pair) => match (&pair.0, &pair.1) {
             (Expr::Column(n), other) | (other, Expr::Column(n)) => is_outer(other) && has_index(rel, *n),
@@ -125,17 +125,19 @@ fn has_index(rel: &Rel, column: usize) -> bool {
         }),
         Rel::Filter(input, _) => has_index(input, column),
         Rel::Join { left, .. } if column < left.width() => has_index(left, column),
-        Rel::Join { kind, left, right, .. } if !kind.gives_left() => has_index(right, column - left.width()),
+        Rel::Join { kind, left, right, .. } if !kind.outputs_left_only() => {
+            has_index(right, column - left.width())
+        }
         _ => false,
     }
 }
 
 /// Rewrites an expression of the subquery into one over the joined row, in which the outer columns come first.
-pub(super) fn around(expr: &mut Expr, width: usize, plan: &SubPlan) {
+pub(super) fn rewrite_for_join(expr: &mut Expr, width: usize, plan: &SubPlan) {
     match expr {
         Expr::Outer(n) => *expr = plan.args[*n].clone(),
         Expr::Column(n) => *n += width,
-        _ => expr.each_part_mut(&mut |part| around(part, width, plan)),
+        _ => expr.for_each_child_mut(&mut |part| rewrite_for_join(part, width, plan)),
     }
 }
 
@@ -146,5 +148,5 @@ fn take_fields(expr: &mut Expr) {
     {
         *expr = fields.swap_remove(*n);
     }
-    expr.each_part_mut(&mut |part| take_fields(part));
+    expr.for_each_child_mut(&mut |part| take_fields(part));
 }

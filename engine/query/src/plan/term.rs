@@ -148,7 +148,7 @@ fn range_of(of: &Expr, ty: SqlType, way: &Expr) -> Option<Bounds> {
 
 impl Term<'_> {
     /// Whether this condition can be evaluated with the index column `part`.
-    pub(super) fn is_of(&self, part: &IndexColumn) -> bool {
+    pub(super) fn matches_index_column(&self, part: &IndexColumn) -> bool {
         let is_equality = match &self.kind {
             TermKind::Compare(op, _) => *op == Comparison::Eq,
             TermKind::In(_) | TermKind::AnyOf(_) | TermKind::InSubquery(_) => true,

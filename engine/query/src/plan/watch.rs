@@ -13,14 +13,14 @@ use super::explain::{Field, Value};
 
 /// The collector of EXPLAIN ANALYZE statistics for one execution. Clones share the same counters.
 #[derive(Clone)]
-pub struct Watch {
+pub struct Instrumentation {
     timing: bool,
     spill: Arc<Spill>,
-    seen: Arc<Mutex<HashMap<usize, Arc<Seen>>>>,
+    seen: Arc<Mutex<HashMap<usize, Arc<NodeStatistics>>>>,
 }
 
 /// The run-time statistics of one plan node.
-pub struct Seen {
+pub struct NodeStatistics {
     timing: bool,
     /// The accounting of the node's memory use and temporary files.
     spill: Arc<Spill>,
@@ -31,15 +31,15 @@ pub struct Seen {
     all: AtomicU64,
 }
 
-impl Watch {
-    pub fn new(timing: bool, spill: &Arc<Spill>) -> Watch {
-        Watch { timing, spill: spill.clone(), seen: Arc::default() }
+impl Instrumentation {
+    pub fn new(timing: bool, spill: &Arc<Spill>) -> Instrumentation {
+        Instrumentation { timing, spill: spill.clone(), seen: Arc::default() }
     }
 
     /// Returns the statistics of the node `place`, creating them on first use.
-    pub fn of(&self, place: usize) -> Arc<Seen> {
+    pub fn of(&self, place: usize) -> Arc<NodeStatistics> {
         let new = || {
-            Arc::new(Seen {
+            Arc::new(NodeStatistics {
                 timing: self.timing,
                 spill: self.spill.part(),
                 began: AtomicBool::new(false),
@@ -52,7 +52,7 @@ impl Watch {
     }
 }
 
-impl Seen {
+impl NodeStatistics {
     pub fn spill(&self) -> &Arc<Spill> {
         &self.spill
     }
@@ -106,10 +106,10 @@ impl Seen {
         let (held, written) = self.kilobytes();
         let mut fields = Vec::new();
         if held + written > 0 {
-            fields.push(("Peak Memory Usage", Value::Bare(held.to_string())));
+            fields.push(("Peak Memory Usage", Value::Unquoted(held.to_string())));
         }
         if written > 0 {
-            fields.push(("Disk Usage", Value::Bare(written.to_string())));
+            fields.push(("Disk Usage", Value::Unquoted(written.to_string())));
         }
         fields
     }
@@ -119,12 +119,12 @@ impl Seen {
         let mut fields = Vec::new();
         if self.timing {
             let of = |nanos: &AtomicU64| millis(Duration::from_nanos(nanos.load(Ordering::Relaxed)));
-            fields.push(("Actual Startup Time", Value::Bare(of(&self.first))));
-            fields.push(("Actual Total Time", Value::Bare(of(&self.all))));
+            fields.push(("Actual Startup Time", Value::Unquoted(of(&self.first))));
+            fields.push(("Actual Total Time", Value::Unquoted(of(&self.all))));
         }
-        fields.push(("Actual Rows", Value::Bare(self.rows.load(Ordering::Relaxed).to_string())));
+        fields.push(("Actual Rows", Value::Unquoted(self.rows.load(Ordering::Relaxed).to_string())));
         let loops = u64::from(self.began.load(Ordering::Relaxed));
-        fields.push(("Actual Loops", Value::Bare(loops.to_string())));
+        fields.push(("Actual Loops", Value::Unquoted(loops.to_string())));
         fields.extend(self.memory_fields());
         fields
     }

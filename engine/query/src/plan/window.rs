@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use super::pushdown::keeps_groups_whole;
 use super::{Plan, Request, filtered};
-use crate::bind::{Rel, Windowing};
+use crate::bind::{Rel, WindowGroup};
 use crate::expr::Expr;
 
-pub(super) fn build(input: Rel, mut windowing: Windowing, request: Request) -> Plan {
+pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) -> Plan {
     let width = input.width();
     let exprs = windowing.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut());
-    let input = super::computed_before(input, exprs);
+    let input = super::precompute_in_projection(input, exprs);
     if input.width() > width {
         // The precomputed columns follow the input's, so project them away to put the window results in their expected positions.
         let columns = (0..width).chain((0..windowing.calls.len()).map(|n| input.width() + n));

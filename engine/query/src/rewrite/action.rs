@@ -2,22 +2,24 @@
 
 use std::collections::BTreeSet;
 
-use sextant_catalog::{CatalogView, RuleInfo, stored_expr};
+use sextant_catalog::{CatalogSnapshot, RuleInfo, stored_expr};
 use sextant_parser::ast::{Expr, ExprKind, FromItem, Insert, Literal, Query, QueryBody, Statement, Target};
 use sextant_parser::{Node, walk_expression, walk_statement};
 use sextant_values::{SqlError, SqlResult};
 
-use super::rows::{Change, ROWS, Side, called, named_by, named_in, side};
+use super::rows::{
+    OldNewColumn, RULE_ROWS_ALIAS, RuleTargetStatement, named_by, named_in, old_new_column_name, side,
+};
 use super::tree::{column, expr, item, select, target};
-use crate::bind::figured_name;
+use crate::bind::implied_column_name;
 
 /// Replaces a reference to `old` or `new` with the corresponding columns of [`ROWS`].
-fn substitute(rule: &RuleInfo, view: &CatalogView, node: Node<'_>) {
+fn substitute(rule: &RuleInfo, view: &CatalogSnapshot, node: Node<'_>) {
     let Node::Expr(expr) = node else { return };
     let (ExprKind::Column(names) | ExprKind::Star(names)) = &expr.kind else { return };
     let Some(is_new) = side(names) else { return };
     let known = rule.columns(view);
-    let of = |n: usize| column(ROWS, &called((is_new, n)));
+    let of = |n: usize| column(RULE_ROWS_ALIAS, &old_new_column_name((is_new, n)));
     let kind = match &names[1..] {
         [name] => known.iter().find(|one| one.0 == *name).map(|one| of(one.1).kind),
         _ => {
@@ -33,7 +35,7 @@ fn substitute(rule: &RuleInfo, view: &CatalogView, node: Node<'_>) {
 /// Parameter numbers from this one up are temporary placeholders for the action's RETURNING values.
 const FIRST_OWN: u32 = 1 << 30;
 
-impl Change<'_> {
+impl RuleTargetStatement<'_> {
     /// Builds the statement for one rule action. Also returns whether it provides the original statement's RETURNING list.
     pub(super) fn action(
         &self,
@@ -66,7 +68,7 @@ impl Change<'_> {
             *own = if answers { self.answered(own, returning)? } else { Vec::new() };
         }
         if let Some(rows) = rows {
-            read_rows(&mut action, item(rows, ROWS, Vec::new()))?;
+            read_rows(&mut action, item(rows, RULE_ROWS_ALIAS, Vec::new()))?;
         }
         Ok((action, answers))
     }
@@ -76,13 +78,13 @@ impl Change<'_> {
         &self,
         rule: &RuleInfo,
         condition: Option<Expr>,
-        sides: &BTreeSet<Side>,
+        sides: &BTreeSet<OldNewColumn>,
     ) -> SqlResult<Option<Query>> {
         let rows = self.rows(sides)?;
         let Some(mut condition) = condition else { return Ok(rows) };
         walk_expression(&mut condition, &mut |node| substitute(rule, self.view, node));
         let all = target(expr(ExprKind::Star(Vec::new())), None);
-        let from = rows.map(|rows| item(rows, ROWS, Vec::new()));
+        let from = rows.map(|rows| item(rows, RULE_ROWS_ALIAS, Vec::new()));
         let all = if from.is_some() { all } else { target(condition.clone(), None) };
         Ok(Some(select(vec![all], from.into_iter().collect(), Some(condition))))
     }
@@ -101,7 +103,7 @@ impl Change<'_> {
                 answered.extend(all.map(|(name, own)| target(own.value.clone(), Some((*name).to_owned()))));
                 continue;
             }
-            let name = alias.clone().or_else(|| figured_name(wanted));
+            let name = alias.clone().or_else(|| implied_column_name(wanted));
             let mut wanted = wanted.clone();
             walk_expression(&mut wanted, &mut |node| {
                 let Node::Expr(part) = node else { return };

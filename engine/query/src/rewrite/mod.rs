@@ -20,45 +20,45 @@ mod tree;
 
 use std::sync::Arc;
 
-use rows::Change;
-pub(crate) use rows::ROWS;
-use sextant_catalog::{Events, Relation, Rights, RuleInfo};
+pub(crate) use rows::RULE_ROWS_ALIAS;
+use rows::RuleTargetStatement;
+use sextant_catalog::{PrivilegeSet, Relation, RuleInfo, TriggerEventSet};
 use sextant_parser::ast::{ObjectName, Query, Statement, Target};
 use sextant_values::{SqlError, SqlResult, sqlstate};
-pub use spell::spelled_out;
+pub use spell::expand_rule_stars;
 
 use crate::bind::Binder;
 
 /// The rule expansion that produced a statement, used to detect recursion and to choose whose privileges apply.
 #[derive(Debug)]
-pub struct Fired {
+pub struct RuleExpansion {
     relation: u32,
-    event: Events,
+    event: TriggerEventSet,
     /// Whether the statement is the original one, to which the same rules are not applied again.
     is_own: bool,
     /// The enclosing rule expansion, if the rewritten statement itself came from a rule.
-    before: Option<Arc<Fired>>,
+    before: Option<Arc<RuleExpansion>>,
 }
 
 /// The statements that rule rewriting produces from one statement.
 #[derive(Debug, Default)]
 pub struct Rewritten {
     /// The statements in execution order.
-    pub steps: Vec<(Statement, Arc<Fired>)>,
+    pub steps: Vec<(Statement, Arc<RuleExpansion>)>,
     /// The index of the statement whose row count is reported.
     pub counted: Option<usize>,
     /// The index of the statement that provides the RETURNING rows.
     pub returned: Option<usize>,
     /// A query over all values that the original statement assigns, used to infer parameter types.
-    pub whole: Option<Query>,
+    pub parameter_query: Option<Query>,
     /// The kind of rule that prevents use in WITH or COPY, if any, for the error message.
-    pub(crate) is_not_one: Option<&'static str>,
+    pub(crate) unsupported_rule_kind: Option<&'static str>,
 }
 
 impl Rewritten {
     /// Returns the single rewritten statement. Fails with 0A000 if the rules produce several or none.
-    pub fn alone(self, place: &str) -> SqlResult<Statement> {
-        if let Some(what) = self.is_not_one {
+    pub fn into_single_statement(self, place: &str) -> SqlResult<Statement> {
+        if let Some(what) = self.unsupported_rule_kind {
             // Match PostgreSQL's wording.
             let the = if (what, place) == ("DO ALSO rules", "COPY") { "the " } else { "" };
             let message = format!("{what} are not supported for {the}{place}");
@@ -69,19 +69,19 @@ impl Rewritten {
     }
 }
 
-impl Fired {
+impl RuleExpansion {
     /// For a rule action, returns the relation whose owner's privileges apply. Returns `None` for the original statement.
-    pub fn owned_by(&self) -> Option<u32> {
+    pub fn privilege_relation(&self) -> Option<u32> {
         (!self.is_own).then_some(self.relation)
     }
 }
 
 /// Returns the target relation, the event and the RETURNING list of a data-modifying statement.
-fn change_of(statement: &Statement) -> Option<(&ObjectName, Events, &[Target])> {
+fn change_of(statement: &Statement) -> Option<(&ObjectName, TriggerEventSet, &[Target])> {
     match statement {
-        Statement::Insert(insert) => Some((&insert.table, Events::INSERT, &insert.returning)),
-        Statement::Update(update) => Some((&update.table.name, Events::UPDATE, &update.returning)),
-        Statement::Delete(delete) => Some((&delete.table.name, Events::DELETE, &delete.returning)),
+        Statement::Insert(insert) => Some((&insert.table, TriggerEventSet::INSERT, &insert.returning)),
+        Statement::Update(update) => Some((&update.table.name, TriggerEventSet::UPDATE, &update.returning)),
+        Statement::Delete(delete) => Some((&delete.table.name, TriggerEventSet::DELETE, &delete.returning)),
         _ => None,
     }
 }
@@ -90,7 +90,7 @@ fn change_of(statement: &Statement) -> Option<(&ObjectName, Events, &[Target])> 
 pub fn rewrite(
     binder: &Binder<'_>,
     statement: &Statement,
-    fired: Option<&Arc<Fired>>,
+    fired: Option<&Arc<RuleExpansion>>,
 ) -> SqlResult<Option<Rewritten>> {
     if !binder.view.has_rules() {
         return Ok(None);
@@ -113,7 +113,7 @@ pub fn rewrite(
     let all: Vec<&RuleInfo> = all.filter(|rule| binder.fires(&rule.state)).collect();
     if let Statement::Insert(insert) = statement
         && insert.on_conflict.is_some()
-        && all.iter().any(|rule| rule.event != Events::DELETE)
+        && all.iter().any(|rule| rule.event != TriggerEventSet::DELETE)
     {
         let message =
             "INSERT with ON CONFLICT clause cannot be used with table that has INSERT or UPDATE rules";
@@ -133,27 +133,28 @@ pub fn rewrite(
         }
         around = one.before.as_ref();
     }
-    binder.use_changed(
+    binder.require_modify_privileges(
         relation.oid(),
         match event {
-            Events::INSERT => Rights::INSERT,
-            Events::UPDATE => Rights::UPDATE,
-            _ => Rights::DELETE,
+            TriggerEventSet::INSERT => PrivilegeSet::INSERT,
+            TriggerEventSet::UPDATE => PrivilegeSet::UPDATE,
+            _ => PrivilegeSet::DELETE,
         },
     );
-    let change = Change::new(binder, &relation, statement)?;
-    let of = |is_own| Arc::new(Fired { relation: relation.oid(), event, is_own, before: fired.cloned() });
+    let change = RuleTargetStatement::new(binder, &relation, statement)?;
+    let of =
+        |is_own| Arc::new(RuleExpansion { relation: relation.oid(), event, is_own, before: fired.cloned() });
     put_together(&change, &relation, &rules, returning, &of).map(Some)
 }
 
 fn put_together(
-    change: &Change<'_>,
+    change: &RuleTargetStatement<'_>,
     relation: &Relation,
     rules: &[&RuleInfo],
     returning: &[Target],
-    of: &dyn Fn(bool) -> Arc<Fired>,
+    of: &dyn Fn(bool) -> Arc<RuleExpansion>,
 ) -> SqlResult<Rewritten> {
-    let mut made = Rewritten { whole: change.whole()?, ..Rewritten::default() };
+    let mut made = Rewritten { parameter_query: change.whole()?, ..Rewritten::default() };
     let (mut instead, mut conditions) = (false, Vec::new());
     for rule in rules {
         instead |= rule.instead && rule.condition.is_none();
@@ -172,7 +173,7 @@ fn put_together(
             made.steps.push((step, of(false)));
         }
     }
-    made.is_not_one = match rules {
+    made.unsupported_rule_kind = match rules {
         _ if !instead && !conditions.is_empty() => Some("conditional DO INSTEAD rules"),
         _ if !instead => Some("DO ALSO rules"),
         _ if made.steps.is_empty() => Some("DO INSTEAD NOTHING rules"),
@@ -188,8 +189,8 @@ fn put_together(
     if instead {
         return Ok(made);
     }
-    let own = (change.left(&conditions)?, of(true));
-    let place = if rules[0].event == Events::INSERT { 0 } else { made.steps.len() };
+    let own = (change.restricted_original(&conditions)?, of(true));
+    let place = if rules[0].event == TriggerEventSet::INSERT { 0 } else { made.steps.len() };
     made.steps.insert(place, own);
     made.counted = Some(place);
     if made.returned.is_none() && !returning.is_empty() {

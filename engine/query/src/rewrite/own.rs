@@ -7,11 +7,11 @@ use sextant_parser::ast::{ColumnTarget, Expr, ExprKind, Statement};
 use sextant_parser::{Node, walk_expression};
 use sextant_values::{SqlError, SqlResult};
 
-use super::rows::{Change, ROWS, called, named_in, side};
+use super::rows::{RULE_ROWS_ALIAS, RuleTargetStatement, named_in, old_new_column_name, side};
 use super::tree::{NOWHERE, both, column, expr, item, select, target};
 
-impl Change<'_> {
-    pub(super) fn left(&self, conditions: &[(&RuleInfo, &str)]) -> SqlResult<Statement> {
+impl RuleTargetStatement<'_> {
+    pub(super) fn restricted_original(&self, conditions: &[(&RuleInfo, &str)]) -> SqlResult<Statement> {
         let mut own = self.statement.clone();
         if conditions.is_empty() {
             return Ok(own);
@@ -40,7 +40,8 @@ impl Change<'_> {
                 let given: Vec<usize> = self.set.iter().map(|(n, _)| *n).collect();
                 sides.extend(given.iter().map(|n| (true, *n)));
                 let rows = self.rows(&sides)?.ok_or_else(|| SqlError::internal("an INSERT without rows"))?;
-                let value = |n: &usize| target(column(ROWS, &called((true, *n))), None);
+                let value =
+                    |n: &usize| target(column(RULE_ROWS_ALIAS, &old_new_column_name((true, *n))), None);
                 let values = given.iter().map(value).collect();
                 let named = |n: &usize| ColumnTarget {
                     name: self.columns[*n].name.clone(),
@@ -48,7 +49,8 @@ impl Change<'_> {
                     at: NOWHERE,
                 };
                 insert.columns = given.iter().map(named).collect();
-                insert.source = Some(Box::new(select(values, vec![item(rows, ROWS, Vec::new())], unmet)));
+                insert.source =
+                    Some(Box::new(select(values, vec![item(rows, RULE_ROWS_ALIAS, Vec::new())], unmet)));
                 insert.with = None;
             }
             _ => {}
@@ -64,7 +66,7 @@ impl Change<'_> {
         let known = rule.columns(self.view);
         let Some((_, n, _)) = known.iter().find(|one| one.0 == *name) else { return Ok(()) };
         let value: Expr = match is_insert {
-            true => column(ROWS, &called((is_new, *n))),
+            true => column(RULE_ROWS_ALIAS, &old_new_column_name((is_new, *n))),
             false => self.value((is_new, *n))?,
         };
         *part = value;

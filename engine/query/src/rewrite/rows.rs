@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use sextant_catalog::{CatalogView, ColumnInfo, Relation, RuleInfo, stored_expr};
+use sextant_catalog::{CatalogSnapshot, ColumnInfo, Relation, RuleInfo, stored_expr};
 use sextant_parser::ast::{
     Assignment, Expr, ExprKind, FromItem, Insert, Query, QueryBody, Statement, Target, With,
 };
@@ -17,12 +17,12 @@ use super::tree::{column, expr, item, null, select, target, typed};
 use crate::bind::Binder;
 
 /// The alias of the affected-rows query in rewritten statements.
-pub(crate) const ROWS: &str = "*RULE*";
+pub(crate) const RULE_ROWS_ALIAS: &str = "*RULE*";
 const SOURCE: &str = "*SOURCE*";
 
 /// A data-modifying statement to which rules are being applied.
-pub(super) struct Change<'a> {
-    pub(super) view: &'a CatalogView,
+pub(super) struct RuleTargetStatement<'a> {
+    pub(super) view: &'a CatalogSnapshot,
     pub(super) statement: &'a Statement,
     pub(super) columns: &'a [ColumnInfo],
     /// The statement's alias for the target relation.
@@ -32,14 +32,14 @@ pub(super) struct Change<'a> {
 }
 
 /// A column index of the new row (`true`) or of the old row (`false`).
-pub(super) type Side = (bool, usize);
+pub(super) type OldNewColumn = (bool, usize);
 
 /// Returns the columns of `old` and `new` that a syntax tree references. `visit` walks the tree.
 pub(super) fn named(
     rule: &RuleInfo,
-    view: &CatalogView,
+    view: &CatalogSnapshot,
     visit: impl FnOnce(&mut dyn FnMut(Node<'_>)),
-) -> BTreeSet<Side> {
+) -> BTreeSet<OldNewColumn> {
     let (known, mut found) = (rule.columns(view), BTreeSet::new());
     visit(&mut |node| {
         let Node::Expr(Expr { kind: ExprKind::Column(names) | ExprKind::Star(names), .. }) = node else {
@@ -63,16 +63,16 @@ pub(super) fn side(names: &[String]) -> Option<bool> {
     }
 }
 
-pub(super) fn called((is_new, n): Side) -> String {
+pub(super) fn old_new_column_name((is_new, n): OldNewColumn) -> String {
     format!("{}.{}", if is_new { "new" } else { "old" }, n + 1)
 }
 
-impl<'a> Change<'a> {
+impl<'a> RuleTargetStatement<'a> {
     pub(super) fn new(
         binder: &'a Binder<'_>,
         relation: &'a Relation,
         statement: &'a Statement,
-    ) -> SqlResult<Change<'a>> {
+    ) -> SqlResult<RuleTargetStatement<'a>> {
         let view = &*binder.view;
         let columns = match relation {
             Relation::Table(table) => &table.columns[..],
@@ -90,7 +90,7 @@ impl<'a> Change<'a> {
             _ => return Err(SqlError::internal("rule applied to a statement that does not modify rows")),
         };
         let alias = alias.unwrap_or(name.name()).to_owned();
-        let mut change = Change { view, statement, columns, alias, set: Vec::new() };
+        let mut change = RuleTargetStatement { view, statement, columns, alias, set: Vec::new() };
         change.set = match statement {
             Statement::Insert(insert) => change.inserted(insert, binder)?,
             Statement::Update(update) => change.assigned(&update.assignments)?,
@@ -167,7 +167,7 @@ impl<'a> Change<'a> {
     }
 
     /// Returns the expression for a column of `old` or `new`, over the relations that the original statement reads.
-    pub(super) fn value(&self, (is_new, n): Side) -> SqlResult<Expr> {
+    pub(super) fn value(&self, (is_new, n): OldNewColumn) -> SqlResult<Expr> {
         let given = self.set.iter().find(|(place, _)| is_new && *place == n);
         let own = || match self.statement {
             Statement::Insert(_) if is_new => Ok(typed(self.default_of(n)?, &self.columns[n])),
@@ -228,7 +228,7 @@ impl<'a> Change<'a> {
 
     /// Builds the affected-rows query with the columns `sides`. Returns `None` if none are needed and the rule applies once to the
     /// whole statement.
-    pub(super) fn rows(&self, sides: &BTreeSet<Side>) -> SqlResult<Option<Query>> {
+    pub(super) fn rows(&self, sides: &BTreeSet<OldNewColumn>) -> SqlResult<Option<Query>> {
         let (from, filter, with) = self.read()?;
         let is_insert = matches!(self.statement, Statement::Insert(_));
         if sides.is_empty() && !is_insert && filter.is_none() && from.len() == 1 {
@@ -236,7 +236,7 @@ impl<'a> Change<'a> {
         }
         let mut targets: Vec<Target> = Vec::with_capacity(sides.len().max(1));
         for side in sides {
-            targets.push(target(self.value(*side)?, Some(called(*side))));
+            targets.push(target(self.value(*side)?, Some(old_new_column_name(*side))));
         }
         if targets.is_empty() {
             let one = expr(ExprKind::Literal(sextant_parser::ast::Literal::Bool(true)));
@@ -258,11 +258,15 @@ impl<'a> Change<'a> {
 }
 
 /// Returns the columns of `old` and `new` that a rule's condition references.
-pub(super) fn named_in(rule: &RuleInfo, view: &CatalogView, condition: &Expr) -> BTreeSet<Side> {
+pub(super) fn named_in(rule: &RuleInfo, view: &CatalogSnapshot, condition: &Expr) -> BTreeSet<OldNewColumn> {
     named(rule, view, |visit| walk_expression(&mut condition.clone(), visit))
 }
 
 /// Returns the columns of `old` and `new` that a rule's action references.
-pub(super) fn named_by(rule: &RuleInfo, view: &CatalogView, action: &Statement) -> BTreeSet<Side> {
+pub(super) fn named_by(
+    rule: &RuleInfo,
+    view: &CatalogSnapshot,
+    action: &Statement,
+) -> BTreeSet<OldNewColumn> {
     named(rule, view, |visit| walk_statement(&mut action.clone(), visit))
 }

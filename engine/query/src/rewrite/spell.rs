@@ -27,7 +27,7 @@ fn in_targets(targets: &mut Vec<Target>, known: &[String]) {
 }
 
 /// Returns `action` with `new.*` and `old.*` expanded. `known` holds the relation's column names.
-pub fn spelled_out(action: &Statement, known: &[String]) -> Statement {
+pub fn expand_rule_stars(action: &Statement, known: &[String]) -> Statement {
     let mut action = action.clone();
     let in_query = |body: &mut QueryBody| match body {
         QueryBody::Select(select) => in_targets(&mut select.targets, known),

@@ -2,11 +2,11 @@
 
 use sextant_catalog::ColumnInfo;
 use sextant_parser::ast::{
-    Alias, At, Expr, ExprKind, FromItem, Literal, Query, QueryBody, Select, Target, TypeName,
+    Alias, Expr, ExprKind, FromItem, Literal, Query, QueryBody, Select, SourcePosition, Target, TypeName,
 };
 use sextant_values::{SqlType, oids};
 
-pub(super) const NOWHERE: At = At(0);
+pub(super) const NOWHERE: SourcePosition = SourcePosition(0);
 
 pub(super) fn expr(kind: ExprKind) -> Expr {
     Expr { kind, at: NOWHERE }

@@ -5,7 +5,7 @@ mod choice;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use sextant_catalog::{Body, Language, RoutineInfo};
+use sextant_catalog::{Language, RoutineBody, RoutineInfo};
 use sextant_parser::ast::{Query, Statement};
 use sextant_parser::plpgsql;
 use sextant_values::functions::Volatility;
@@ -15,12 +15,12 @@ use crate::ParsedStatement;
 use crate::parse::parse;
 
 /// The parsed body of a routine.
-pub struct Code {
+pub struct ParsedBody {
     /// A unique ID, under which the plans of the body's statements are cached.
     pub number: u64,
     pub kind: Kind,
     /// Whether the body may end a transaction, because its text contains COMMIT, ROLLBACK or CALL.
-    pub may_end: bool,
+    pub may_end_transaction: bool,
 }
 
 pub enum Kind {
@@ -30,20 +30,24 @@ pub enum Kind {
 
 static NUMBERS: AtomicU64 = AtomicU64::new(0);
 
-impl Code {
-    fn new(kind: Kind, may_end: bool) -> Arc<Code> {
-        Arc::new(Code { number: NUMBERS.fetch_add(1, Ordering::Relaxed), kind, may_end })
+impl ParsedBody {
+    fn new(kind: Kind, may_end: bool) -> Arc<ParsedBody> {
+        Arc::new(ParsedBody {
+            number: NUMBERS.fetch_add(1, Ordering::Relaxed),
+            kind,
+            may_end_transaction: may_end,
+        })
     }
 }
 
 /// Returns the parsed body of a routine, parsing it on first use.
-pub fn code_of(routine: &RoutineInfo) -> SqlResult<Arc<Code>> {
-    routine.program.get_or_init(|| read(routine)).clone()
+pub fn parsed_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
+    routine.program.get_or_init(|| parse_body(routine)).clone()
 }
 
 /// Returns a function's body as a single query, if it is one SQL query or an immutable PL/pgSQL block of only IF and RETURN.
-pub(crate) fn only_query(routine: &RoutineInfo) -> Option<Query> {
-    match &code_of(routine).ok()?.kind {
+pub(crate) fn body_as_query(routine: &RoutineInfo) -> Option<Query> {
+    match &parsed_body(routine).ok()?.kind {
         Kind::Sql(_) if routine.language != Language::Sql => None,
         Kind::Sql(statements) => match &statements[..] {
             [ParsedStatement { tree: Some(tree), .. }] => match &**tree {
@@ -63,33 +67,35 @@ pub(crate) fn only_query(routine: &RoutineInfo) -> Option<Query> {
     }
 }
 
-pub fn read(routine: &RoutineInfo) -> SqlResult<Arc<Code>> {
+pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
     match (&routine.body, routine.language) {
-        (Body::Aggregate(_) | Body::Rule(_), _) => {
+        (RoutineBody::Aggregate(_) | RoutineBody::Rule(_), _) => {
             let what = routine.word();
             Err(SqlError::internal(format!("{what} \"{}\" was called as a function", routine.name)))
         }
-        (Body::Operator(of), _) => {
-            parse(&format!("SELECT {}", of.call)).map(|all| Code::new(Kind::Sql(all), false))
+        (RoutineBody::Operator(of), _) => {
+            parse(&format!("SELECT {}", of.call)).map(|all| ParsedBody::new(Kind::Sql(all), false))
         }
-        (Body::Cast(of), _) => {
+        (RoutineBody::Cast(of), _) => {
             let call = of.call.as_deref().unwrap_or("$1");
-            parse(&format!("SELECT {call}")).map(|all| Code::new(Kind::Sql(all), false))
+            parse(&format!("SELECT {call}")).map(|all| ParsedBody::new(Kind::Sql(all), false))
         }
-        (Body::Text(text), Language::PlPgSql) => read_block(text),
-        (Body::Text(text), Language::Sql) => parse(text).map(|all| Code::new(Kind::Sql(all), false)),
-        (Body::Statements(texts, _), _) => {
+        (RoutineBody::Text(text), Language::PlPgSql) => parse_plpgsql_block(text),
+        (RoutineBody::Text(text), Language::Sql) => {
+            parse(text).map(|all| ParsedBody::new(Kind::Sql(all), false))
+        }
+        (RoutineBody::Statements(texts, _), _) => {
             let one = |text: &String| Ok(parse(text)?.into_iter().next());
             let all = texts.iter().filter_map(|text| one(text).transpose()).collect::<SqlResult<_>>()?;
-            Ok(Code::new(Kind::Sql(all), false))
+            Ok(ParsedBody::new(Kind::Sql(all), false))
         }
     }
 }
 
-pub fn read_block(text: &str) -> SqlResult<Arc<Code>> {
+pub fn parse_plpgsql_block(text: &str) -> SqlResult<Arc<ParsedBody>> {
     // Omit the error position, because it refers to the body and not to the client's statement.
     let refused = |error: sextant_parser::SyntaxError| SqlError::new(error.code.sqlstate(), error.message);
     let lower = text.to_ascii_lowercase();
     let may_end = ["commit", "rollback", "call"].iter().any(|word| lower.contains(word));
-    plpgsql::parse(text).map(|function| Code::new(Kind::Block(function), may_end)).map_err(refused)
+    plpgsql::parse(text).map(|function| ParsedBody::new(Kind::Block(function), may_end)).map_err(refused)
 }

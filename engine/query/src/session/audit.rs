@@ -59,7 +59,7 @@ struct Changes {
 }
 
 impl Changes {
-    fn tell(&mut self, from: usize, outcome: &str) {
+    fn report_from(&mut self, from: usize, outcome: &str) {
         for (_, mut change) in self.pending.drain(from..) {
             if change.outcome.is_empty() {
                 outcome.clone_into(&mut change.outcome);
@@ -71,7 +71,7 @@ impl Changes {
 
 impl Attached for Changes {
     fn committed(&mut self, _: Lsn) {
-        self.tell(0, "committed");
+        self.report_from(0, "committed");
     }
 
     fn mark(&self) -> usize {
@@ -79,13 +79,13 @@ impl Attached for Changes {
     }
 
     fn rollback_to(&mut self, mark: usize) {
-        self.tell(mark.min(self.pending.len()), "rolled back");
+        self.report_from(mark.min(self.pending.len()), "rolled back");
     }
 }
 
 impl Drop for Changes {
     fn drop(&mut self) {
-        self.tell(0, "rolled back");
+        self.report_from(0, "rolled back");
     }
 }
 
@@ -100,7 +100,7 @@ pub fn begin(
     let class = class(statement).filter(|class| trail.wants(*class))?;
     let session = ctx.session();
     let role = (session.role != session.login_role)
-        .then(|| ctx.role_shown(&db.catalog.view(Some(txn)), session.role).into_owned());
+        .then(|| ctx.role_display_name(&db.catalog.view(Some(txn)), session.role).into_owned());
     let text = masked(statement);
     let change = AuditedChange { class, command: first_words(&text), text, role, outcome: String::new() };
     if txn.attached::<Changes>().is_none() {

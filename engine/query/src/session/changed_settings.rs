@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use sextant_catalog::{CatalogView, RoutineInfo};
+use sextant_catalog::{CatalogSnapshot, RoutineInfo};
 use sextant_values::{SqlResult, Styles};
 
 use crate::SessionContext;
@@ -17,7 +17,7 @@ const PATH: &str = "search_path";
 const ROLE: &str = "role";
 
 /// Returns the names of the settings whose changes running routines must apply.
-pub fn followed() -> impl Iterator<Item = &'static str> {
+pub fn tracked_settings() -> impl Iterator<Item = &'static str> {
     Styles::SETTINGS.into_iter().chain([PATH, ROLE, READ_ONLY])
 }
 
@@ -37,7 +37,7 @@ impl ChangedSettings {
 
     /// Logs a new value, if the setting is one that running routines must apply.
     pub fn note(&self, name: &str, value: &str) {
-        if let Some(name) = followed().find(|known| known.eq_ignore_ascii_case(name)) {
+        if let Some(name) = tracked_settings().find(|known| known.eq_ignore_ascii_case(name)) {
             let n = self.count.fetch_add(1, Ordering::Relaxed) + 1;
             self.last.lock().insert(name, (n, value.to_owned()));
         }
@@ -49,7 +49,7 @@ impl ChangedSettings {
 }
 
 /// Applies to `ctx` the setting changes made since the last call.
-pub fn follow(ctx: &mut SessionContext, view: &CatalogView) -> SqlResult<()> {
+pub fn apply_setting_changes(ctx: &mut SessionContext, view: &CatalogSnapshot) -> SqlResult<()> {
     let now = ctx.changed_settings().count();
     let seen = std::mem::replace(&mut ctx.changes_seen, now);
     if seen == now {
@@ -59,7 +59,7 @@ pub fn follow(ctx: &mut SessionContext, view: &CatalogView) -> SqlResult<()> {
     for (name, (_, value)) in all.into_iter().filter(|(_, (n, _))| *n > seen) {
         match name {
             PATH => set_path(ctx, &value),
-            ROLE => ctx.take_role(view, &value)?,
+            ROLE => ctx.apply_role_change(view, &value)?,
             READ_ONLY => ctx.change(|session| session.read_only = value == "on"),
             style => ctx.change(|session| session.styles.set(style, &value)),
         }
@@ -70,19 +70,19 @@ pub fn follow(ctx: &mut SessionContext, view: &CatalogView) -> SqlResult<()> {
 /// The setting changes that a block with EXCEPTION must undo on failure: for each setting, its value before the block and whether
 /// all changes were local.
 #[derive(Debug, Default)]
-pub struct UndoneSettings(Mutex<BTreeMap<String, (Old, bool)>>);
+pub struct SettingsUndoLog(Mutex<BTreeMap<String, (SavedValue, bool)>>);
 
-impl UndoneSettings {
+impl SettingsUndoLog {
     /// Saves a setting's current value before it is changed.
     pub fn note(&self, ctx: &SessionContext, name: &str, local: bool) {
         let mut all = self.0.lock();
-        all.entry(name.to_ascii_lowercase()).or_insert_with(|| (Old::of(ctx, name), true)).1 &= local;
+        all.entry(name.to_ascii_lowercase()).or_insert_with(|| (SavedValue::of(ctx, name), true)).1 &= local;
     }
 
     /// Ends the block. Its changes are undone if it has failed, and otherwise pass to the enclosing block of `ctx`.
     pub fn release(&self, ctx: &SessionContext, has_failed: bool) {
         for (name, (old, local)) in std::mem::take(&mut *self.0.lock()) {
-            match &ctx.undone_settings {
+            match &ctx.settings_undo_log {
                 _ if has_failed => old.restore(ctx, &name, local),
                 Some(around) => around.0.lock().entry(name).or_insert((old, true)).1 &= local,
                 None => {}
@@ -93,12 +93,12 @@ impl UndoneSettings {
 
 /// A setting's saved value: the session's, and the routine's own if it has one.
 #[derive(Debug)]
-struct Old(String, Option<String>);
+struct SavedValue(String, Option<String>);
 
-impl Old {
-    fn of(ctx: &SessionContext, name: &str) -> Old {
+impl SavedValue {
+    fn of(ctx: &SessionContext, name: &str) -> SavedValue {
         // A custom setting that was never set is restored as an empty string.
-        Old(ctx.setting(name).unwrap_or_default(), own_path(ctx, name).map(str::to_owned))
+        SavedValue(ctx.setting(name).unwrap_or_default(), routine_search_path(ctx, name).map(str::to_owned))
     }
 
     fn restore(self, ctx: &SessionContext, name: &str, local: bool) {
@@ -114,30 +114,34 @@ impl Old {
 fn set_path(ctx: &mut SessionContext, value: &str) {
     let path = sextant_catalog::search_path(value, &ctx.session().user);
     ctx.change(|session| session.search_path = path);
-    ctx.own_path = Some((ctx.changes_seen, value.into()));
+    ctx.routine_path = Some((ctx.changes_seen, value.into()));
 }
 
 /// Applies a routine's own search path, for validating the routine without running it.
-pub fn take_path(ctx: &mut SessionContext, routine: &RoutineInfo) {
+pub fn apply_routine_search_path(ctx: &mut SessionContext, routine: &RoutineInfo) {
     routine.own_settings().filter(|(name, _)| *name == PATH).for_each(|(_, value)| set_path(ctx, value));
 }
 
 /// Returns the running routine's own `search_path`, if `setting` names it and the override is still in effect.
-pub(crate) fn own_path<'c>(ctx: &'c SessionContext, setting: &str) -> Option<&'c str> {
-    let (since, path) = ctx.own_path.as_ref().filter(|_| setting.eq_ignore_ascii_case(PATH))?;
+pub(crate) fn routine_search_path<'c>(ctx: &'c SessionContext, setting: &str) -> Option<&'c str> {
+    let (since, path) = ctx.routine_path.as_ref().filter(|_| setting.eq_ignore_ascii_case(PATH))?;
     (!ctx.changed_settings().has_changed(PATH, *since)).then_some(path)
 }
 
 /// The values that a routine's SET clauses replaced, and the change count at that time.
 #[derive(Default)]
 #[must_use]
-pub struct Before(Vec<(String, Old)>, u64);
+pub struct SavedSettings(Vec<(String, SavedValue)>, u64);
 
 /// Applies a routine's SET clauses. They act like SET LOCAL, so that the transaction's own local settings still end with it.
-pub fn configure(ctx: &mut SessionContext, routine: &RoutineInfo, view: &CatalogView) -> SqlResult<Before> {
-    let mut before = Before(Vec::new(), ctx.changed_settings().count());
+pub fn apply_routine_settings(
+    ctx: &mut SessionContext,
+    routine: &RoutineInfo,
+    view: &CatalogSnapshot,
+) -> SqlResult<SavedSettings> {
+    let mut before = SavedSettings(Vec::new(), ctx.changed_settings().count());
     for (name, value) in routine.own_settings() {
-        let old = Old::of(ctx, name);
+        let old = SavedValue::of(ctx, name);
         if name == PATH {
             // Most routines set only the search path, which needs no change to the session's settings.
             set_path(ctx, value);
@@ -147,10 +151,10 @@ pub fn configure(ctx: &mut SessionContext, routine: &RoutineInfo, view: &Catalog
         }
         before.0.push((name.to_owned(), old));
     }
-    follow(ctx, view).map(|()| before)
+    apply_setting_changes(ctx, view).map(|()| before)
 }
 
-impl Before {
+impl SavedSettings {
     /// Restores the saved settings when the routine ends.
     pub fn restore(self, ctx: &SessionContext) {
         for (name, old) in self.0 {

@@ -30,7 +30,7 @@ pub enum Rewrites {
 /// The execution paths that a session's settings select. They are parsed when a setting changes, so a statement only reads a
 /// field.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Paths {
+pub struct ExecutionPaths {
     pub vectorized: Switch,
     pub parallel: Switch,
     pub spill: Switch,
@@ -38,16 +38,16 @@ pub struct Paths {
     pub rewrites: Rewrites,
 }
 
-impl Paths {
+impl ExecutionPaths {
     /// Parses a session's settings. A missing setting has its default.
-    pub fn of(settings: &BTreeMap<String, String>) -> Paths {
+    pub fn of(settings: &BTreeMap<String, String>) -> ExecutionPaths {
         let switch = |name: &str| match settings.get(name).map(String::as_str) {
             Some("force") => Switch::Force,
             Some("off") => Switch::Off,
             _ => Switch::Auto,
         };
         let parallel = switch("sextant.debug_parallel");
-        Paths {
+        ExecutionPaths {
             // Only the vectorized executor has parallel workers.
             vectorized: match switch("sextant.debug_vectorized") {
                 Switch::Auto if parallel == Switch::Force => Switch::Force,

@@ -15,7 +15,9 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use sextant_catalog::limits::CALL_DEPTH_MAX;
-use sextant_catalog::{CacheSlot, CatalogEvent, CatalogView, Names, SUPERUSER, TEMPORARY, limits};
+use sextant_catalog::{
+    CacheSlot, CatalogEvent, CatalogSnapshot, NameResolver, SUPERUSER, TEMP_SCHEMA_PREFIX, limits,
+};
 use sextant_parser::ast::OnCommit;
 use sextant_redo::Lsn;
 use sextant_tables::txn::{Owner, SessionLocks};
@@ -25,9 +27,9 @@ use sextant_values::{
 use sextant_volume::BoxFuture;
 
 use crate::session::audit::AuditTrail;
-use crate::session::changed_settings::{ChangedSettings, UndoneSettings};
-use crate::session::debug_switches::Paths;
-use crate::session::random::Chance;
+use crate::session::changed_settings::{ChangedSettings, SettingsUndoLog};
+use crate::session::debug_switches::ExecutionPaths;
+use crate::session::random::Random;
 use crate::statement::CursorOptions;
 use crate::system::HostRule;
 use crate::{Identity, Notice};
@@ -257,14 +259,14 @@ struct Temporary {
 #[derive(Debug, Clone)]
 pub struct SessionContext {
     session: Arc<SessionInfo>,
-    own: Arc<Own>,
+    own: Arc<SharedSessionState>,
     /// The catalog snapshot of the running statement.
-    view: Option<Arc<CatalogView>>,
+    view: Option<Arc<CatalogSnapshot>>,
     /// The execution paths, parsed from the session's settings.
-    paths: Paths,
+    paths: ExecutionPaths,
     cursors: Arc<[CursorInfo]>,
     /// Whether the running statement may end its transaction and continue in a new one.
-    may_end: bool,
+    may_end_transaction: bool,
     /// The nesting depth of routine calls. `triggers` counts those that are triggers.
     calls: u32,
     triggers: u32,
@@ -273,9 +275,9 @@ pub struct SessionContext {
     /// The number of setting changes that the running routine has applied. `own_path` holds the routine's own `search_path`, with
     /// that number at the time it was set.
     pub changes_seen: u64,
-    pub(crate) own_path: Option<(u64, Arc<str>)>,
+    pub(crate) routine_path: Option<(u64, Arc<str>)>,
     /// The settings undo log of the innermost block with EXCEPTION.
-    pub undone_settings: Option<Arc<UndoneSettings>>,
+    pub settings_undo_log: Option<Arc<SettingsUndoLog>>,
     /// The transaction's start time for `now()`, in microseconds since 2000-01-01 UTC.
     pub transaction_start: i64,
     /// The time at which the statement arrived, for `statement_timestamp()`.
@@ -284,7 +286,7 @@ pub struct SessionContext {
 
 /// The state that lasts for the whole session and is shared by all clones of its context. Each `OnceLock` is set once.
 #[derive(Debug)]
-struct Own {
+struct SharedSessionState {
     /// The values that `currval` and `lastval` return.
     sequences: Mutex<LastValues>,
     temporary: Temporary,
@@ -293,7 +295,7 @@ struct Own {
     /// Access to all sessions. Unset outside a client session.
     sessions: OnceLock<Arc<dyn Sessions>>,
     /// The generator state of `random()`.
-    chance: Mutex<Chance>,
+    random: Mutex<Random>,
     /// The LISTEN and NOTIFY interface. Unset outside a client session.
     channels: OnceLock<Arc<dyn Channels>>,
     /// The destination of audit records for catalog changes.
@@ -303,7 +305,7 @@ struct Own {
     /// The session's advisory locks. Unset outside a client session.
     locks: OnceLock<Arc<SessionLocks>>,
     /// The notices waiting to be sent to the client.
-    told: Mutex<Vec<Notice>>,
+    notices: Mutex<Vec<Notice>>,
     /// The cached plans of statements in routines.
     plans: CacheSlot,
     changed_settings: ChangedSettings,
@@ -377,7 +379,7 @@ impl SessionContext {
     #[must_use]
     pub fn new(user: &str, database: &str) -> SessionContext {
         let now = now_micros();
-        let schema = format!("{TEMPORARY}{}", SESSIONS.fetch_add(1, Ordering::Relaxed));
+        let schema = format!("{TEMP_SCHEMA_PREFIX}{}", SESSIONS.fetch_add(1, Ordering::Relaxed));
         SessionContext {
             session: Arc::new(SessionInfo {
                 user: user.to_owned(),
@@ -395,55 +397,55 @@ impl SessionContext {
                 in_recovery: false,
                 read_only: false,
             }),
-            own: Arc::new(Own {
+            own: Arc::new(SharedSessionState {
                 sequences: Mutex::default(),
                 temporary: Temporary { schema, on_commit: Mutex::default() },
                 settings: OnceLock::new(),
                 sessions: OnceLock::new(),
-                chance: Mutex::default(),
+                random: Mutex::default(),
                 channels: OnceLock::new(),
                 audit: OnceLock::new(),
                 last_commit: AtomicU64::default(),
                 locks: OnceLock::new(),
-                told: Mutex::default(),
+                notices: Mutex::default(),
                 plans: CacheSlot::default(),
                 changed_settings: ChangedSettings::default(),
                 prepared: Arc::default(),
                 unnamed_cursors: AtomicU32::default(),
             }),
-            paths: Paths::default(),
+            paths: ExecutionPaths::default(),
             view: None,
             cursors: Arc::default(),
-            may_end: false,
+            may_end_transaction: false,
             calls: 0,
             triggers: 0,
             event: None,
             changes_seen: 0,
-            own_path: None,
-            undone_settings: None,
+            routine_path: None,
+            settings_undo_log: None,
             transaction_start: now,
             statement_start: now,
         }
     }
 
     /// Sets the catalog snapshot of the running statement.
-    pub fn set_view(&mut self, view: Arc<CatalogView>) {
+    pub fn set_view(&mut self, view: Arc<CatalogSnapshot>) {
         self.view = Some(view);
     }
 
     /// Returns a copy of this context that uses the given catalog snapshot.
-    pub fn seeing(&self, view: Arc<CatalogView>) -> SessionContext {
+    pub fn with_catalog(&self, view: Arc<CatalogSnapshot>) -> SessionContext {
         SessionContext { view: Some(view), ..self.clone() }
     }
 
-    pub fn view(&self) -> Option<&Arc<CatalogView>> {
+    pub fn view(&self) -> Option<&Arc<CatalogSnapshot>> {
         self.view.as_ref()
     }
 
     /// Returns a resolver for catalog object names that uses the session's search path.
     #[must_use]
-    pub fn names(&self) -> Names<'_> {
-        Names::new(self.view.as_deref(), &self.session.search_path)
+    pub fn names(&self) -> NameResolver<'_> {
+        NameResolver::new(self.view.as_deref(), &self.session.search_path)
     }
 
     /// Fails with 25006 in a read-only transaction. `what` names the rejected operation.
@@ -483,12 +485,12 @@ impl SessionContext {
 
     /// Seeds the session's random number generator, for `setseed()`.
     pub(crate) fn set_seed(&self, seed: f64) {
-        *self.own.chance.lock() = Chance::of_seed(seed);
+        *self.own.random.lock() = Random::from_seed(seed);
     }
 
     /// Returns the next value of `random()`.
     pub fn random(&self) -> f64 {
-        self.own.chance.lock().next()
+        self.own.random.lock().next()
     }
 
     /// Attaches the session's LISTEN and NOTIFY interface.
@@ -541,7 +543,7 @@ impl SessionContext {
     }
 
     /// Generates a name for an unnamed cursor.
-    pub fn cursor_name(&self) -> String {
+    pub fn next_cursor_name(&self) -> String {
         let before = self.own.unnamed_cursors.fetch_add(1, Ordering::Relaxed);
         format!("<unnamed portal {}>", before + 1)
     }
@@ -568,7 +570,7 @@ impl SessionContext {
     }
 
     /// Returns the context for a nested routine call. Fails with 54001 if calls are nested too deeply.
-    pub fn deeper(&self) -> SqlResult<SessionContext> {
+    pub fn in_nested_call(&self) -> SqlResult<SessionContext> {
         let calls = self.calls + 1;
         limits::check(calls as usize, CALL_DEPTH_MAX as usize, "too many functions within functions")?;
         Ok(SessionContext { calls, changes_seen: self.own.changed_settings.count(), ..self.clone() })
@@ -576,7 +578,11 @@ impl SessionContext {
 
     /// Returns the context for a nested trigger call.
     pub fn in_trigger(&self) -> SqlResult<SessionContext> {
-        Ok(SessionContext { triggers: self.triggers + 1, may_end: false, ..self.deeper()? })
+        Ok(SessionContext {
+            triggers: self.triggers + 1,
+            may_end_transaction: false,
+            ..self.in_nested_call()?
+        })
     }
 
     /// Returns the context for an event trigger call.
@@ -591,11 +597,11 @@ impl SessionContext {
 
     /// Sets whether procedures may COMMIT, which requires a lone statement outside a transaction block.
     pub fn let_end(&mut self, may_end: bool) {
-        self.may_end = may_end;
+        self.may_end_transaction = may_end;
     }
 
-    pub fn may_end(&self) -> bool {
-        self.may_end
+    pub fn may_end_transaction(&self) -> bool {
+        self.may_end_transaction
     }
 
     /// Returns the nesting depth of trigger calls.
@@ -604,14 +610,14 @@ impl SessionContext {
     }
 
     /// Queues a notice, which is sent to the client when the statement next yields.
-    pub fn tell(&self, notice: Notice) {
-        self.own.told.lock().push(notice);
+    pub fn queue_notice(&self, notice: Notice) {
+        self.own.notices.lock().push(notice);
     }
 
     /// Removes and returns the queued notices.
     #[must_use]
     pub fn take_told(&self) -> Vec<Notice> {
-        std::mem::take(&mut *self.own.told.lock())
+        std::mem::take(&mut *self.own.notices.lock())
     }
 
     pub fn changed_settings(&self) -> &ChangedSettings {
@@ -640,7 +646,7 @@ impl SessionContext {
     }
 
     /// Returns the execution paths that the session's settings select.
-    pub fn paths(&self) -> Paths {
+    pub fn paths(&self) -> ExecutionPaths {
         self.paths
     }
 
@@ -654,7 +660,7 @@ impl SessionContext {
     pub fn change(&mut self, change: impl FnOnce(&mut SessionInfo)) {
         let session = Arc::make_mut(&mut self.session);
         change(session);
-        self.paths = Paths::of(&session.settings);
+        self.paths = ExecutionPaths::of(&session.settings);
         // The temporary schema is searched first, unless the path lists it explicitly.
         let own = &self.own.temporary.schema;
         session
@@ -678,7 +684,7 @@ impl SessionContext {
     }
 
     /// Returns the search path without the temporary schema, for creating permanent objects.
-    pub(crate) fn lasting_path(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn permanent_search_path(&self) -> impl Iterator<Item = &String> {
         self.session.search_path.iter().filter(move |name| **name != self.own.temporary.schema)
     }
 
@@ -698,7 +704,7 @@ impl SessionContext {
     }
 
     /// Records a value returned by `nextval`. `logged` is the LSN at which its block of values was logged.
-    pub(crate) fn remember_value(&self, sequence: u32, value: i64, logged: Lsn) {
+    pub(crate) fn record_nextval(&self, sequence: u32, value: i64, logged: Lsn) {
         let mut values = self.own.sequences.lock();
         values.by_sequence.insert(sequence, value);
         values.last = Some(sequence);
@@ -712,23 +718,23 @@ impl SessionContext {
     }
 
     /// Records the LSN of a sequence change, which must be durable before the client relies on it.
-    pub fn gave(&self, logged: Lsn) {
+    pub fn record_sequence_lsn(&self, logged: Lsn) {
         let mut values = self.own.sequences.lock();
         values.logged = values.logged.max(logged);
     }
 
     /// Records the value that `setval` assigned, for `currval`.
-    pub fn set_value(&self, sequence: u32, value: i64) {
+    pub fn record_setval(&self, sequence: u32, value: i64) {
         self.own.sequences.lock().by_sequence.insert(sequence, value);
     }
 
     /// Returns the LSN that must be durable before the client can rely on the sequence values that it received.
-    pub fn values_logged(&self) -> Lsn {
+    pub fn sequence_lsn(&self) -> Lsn {
         self.own.sequences.lock().logged
     }
 
     /// Returns `currval` of a sequence, or `lastval` if `sequence` is `None`.
-    pub(crate) fn last_value(&self, sequence: Option<u32>) -> Option<i64> {
+    pub(crate) fn last_sequence_value(&self, sequence: Option<u32>) -> Option<i64> {
         let values = self.own.sequences.lock();
         values.by_sequence.get(&sequence.or(values.last)?).copied()
     }

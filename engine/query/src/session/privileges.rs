@@ -1,6 +1,6 @@
 //! Checks a session's privileges on schemas and databases.
 
-use sextant_catalog::{CHECKPOINT, CatalogView, Commented, PG_CATALOG, Rights};
+use sextant_catalog::{CHECKPOINT, CatalogSnapshot, ObjectAddress, PG_CATALOG, PrivilegeSet};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::{OpenDatabase, SessionContext};
@@ -11,7 +11,7 @@ use crate::{OpenDatabase, SessionContext};
 /// 42501 if the privilege is missing.
 pub fn may_connect(db: &OpenDatabase, role: u32) -> SqlResult<()> {
     let view = db.catalog.view(None);
-    if view.rights(role, view.this_database()).has(Rights::CONNECT) {
+    if view.privileges_on(role, view.this_database()).has(PrivilegeSet::CONNECT) {
         return Ok(());
     }
     let name = db.name().unwrap_or_default();
@@ -37,46 +37,46 @@ pub fn checkpoint(db: &OpenDatabase, context: &SessionContext) -> SqlResult<()> 
 impl SessionContext {
     /// Returns the current role's privileges on a schema. On its own temporary schema, it has CREATE only with the database's
     /// TEMPORARY privilege.
-    pub(crate) fn rights_on_schema(&self, view: &CatalogView, schema: u32) -> Rights {
+    pub(crate) fn schema_privileges(&self, view: &CatalogSnapshot, schema: u32) -> PrivilegeSet {
         if schema == PG_CATALOG {
-            return Rights::USAGE;
+            return PrivilegeSet::USAGE;
         }
         let own = view.namespace(self.temporary_schema());
         if own != Some(schema) || view.is_superuser(self.role()) {
-            return view.rights(self.role(), Commented::Schema(schema));
+            return view.privileges_on(self.role(), ObjectAddress::Schema(schema));
         }
-        match view.rights(self.role(), view.this_database()).has(Rights::TEMPORARY) {
-            true => Rights::USAGE | Rights::CREATE,
-            false => Rights::USAGE,
+        match view.privileges_on(self.role(), view.this_database()).has(PrivilegeSet::TEMPORARY) {
+            true => PrivilegeSet::USAGE | PrivilegeSet::CREATE,
+            false => PrivilegeSet::USAGE,
         }
     }
 
     /// Looks up a schema by name. Fails with 42501 if the current role lacks USAGE on it.
-    pub fn schema_named(&self, view: &CatalogView, name: &str) -> SqlResult<Option<u32>> {
+    pub fn schema_named(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<Option<u32>> {
         let Some(schema) = view.namespace(self.schema(name)) else { return Ok(None) };
-        if view.is_superuser(self.role()) || self.rights_on_schema(view, schema).has(Rights::USAGE) {
+        if view.is_superuser(self.role()) || self.schema_privileges(view, schema).has(PrivilegeSet::USAGE) {
             return Ok(Some(schema));
         }
-        Err(view.denied(Commented::Schema(schema)))
+        Err(view.permission_denied(ObjectAddress::Schema(schema)))
     }
 
     /// Returns the schemas in the search path that exist and on which the current role has USAGE.
-    pub fn path<'a>(&'a self, view: &'a CatalogView) -> impl Iterator<Item = u32> + 'a {
+    pub fn path<'a>(&'a self, view: &'a CatalogSnapshot) -> impl Iterator<Item = u32> + 'a {
         let is_free = view.is_superuser(self.role());
         let path = self.session().search_path.iter().filter_map(|schema| view.namespace(schema));
-        path.filter(move |schema| is_free || self.rights_on_schema(view, *schema).has(Rights::USAGE))
+        path.filter(move |schema| is_free || self.schema_privileges(view, *schema).has(PrivilegeSet::USAGE))
     }
 
     /// Fails with 42501 if the current role lacks CREATE on a schema.
-    pub fn may_create_in(&self, view: &CatalogView, schema: u32) -> SqlResult<()> {
-        if view.is_superuser(self.role()) || self.rights_on_schema(view, schema).has(Rights::CREATE) {
+    pub fn may_create_in(&self, view: &CatalogSnapshot, schema: u32) -> SqlResult<()> {
+        if view.is_superuser(self.role()) || self.schema_privileges(view, schema).has(PrivilegeSet::CREATE) {
             return Ok(());
         }
-        Err(view.denied(Commented::Schema(schema)))
+        Err(view.permission_denied(ObjectAddress::Schema(schema)))
     }
 
     /// Returns the OID of a database, given its name as this session sees it.
-    pub fn database_named(&self, view: &CatalogView, name: &str) -> Option<u32> {
+    pub fn database_named(&self, view: &CatalogSnapshot, name: &str) -> Option<u32> {
         match view.has_several_databases() {
             true => view.database_named(name).map(|database| database.oid),
             false => (self.session().database == name).then_some(view.own_database()),
@@ -84,12 +84,12 @@ impl SessionContext {
     }
 
     /// Returns a database's name as this session sees it.
-    pub fn database_name<'a>(&'a self, view: &'a CatalogView, oid: u32) -> &'a str {
+    pub fn database_name<'a>(&'a self, view: &'a CatalogSnapshot, oid: u32) -> &'a str {
         view.database(oid).map_or(&self.session().database, |database| &database.name)
     }
 
     /// Returns the error `permission denied for database d`.
-    pub fn denied_on_database(&self, view: &CatalogView, oid: u32) -> SqlError {
+    pub fn denied_on_database(&self, view: &CatalogSnapshot, oid: u32) -> SqlError {
         let message = format!("permission denied for database {}", self.database_name(view, oid));
         SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
     }

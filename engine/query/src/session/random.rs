@@ -5,22 +5,22 @@ use std::hash::{BuildHasher, RandomState};
 
 /// The state of a session's random number generator.
 #[derive(Debug)]
-pub struct Chance([u64; 2]);
+pub struct Random([u64; 2]);
 
-impl Default for Chance {
-    fn default() -> Chance {
-        Chance::seeded(RandomState::new().hash_one(0))
+impl Default for Random {
+    fn default() -> Random {
+        Random::seeded(RandomState::new().hash_one(0))
     }
 }
 
-impl Chance {
-    fn seeded(mut seed: u64) -> Chance {
-        Chance([splitmix(&mut seed), splitmix(&mut seed)])
+impl Random {
+    fn seeded(mut seed: u64) -> Random {
+        Random([splitmix(&mut seed), splitmix(&mut seed)])
     }
 
     /// Creates a generator from a `setseed` argument between -1 and 1.
-    pub(crate) fn of_seed(seed: f64) -> Chance {
-        Chance::seeded((((1_u64 << 52) - 1) as f64 * seed) as i64 as u64)
+    pub(crate) fn from_seed(seed: f64) -> Random {
+        Random::seeded((((1_u64 << 52) - 1) as f64 * seed) as i64 as u64)
     }
 
     /// Returns the next number, at least 0 and less than 1.

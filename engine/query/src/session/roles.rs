@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use sextant_catalog::{CatalogView, SUPERUSER, SettingsPlace};
+use sextant_catalog::{CatalogSnapshot, RoleSettingsKey, SUPERUSER};
 use sextant_parser::ast::RoleName;
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -63,7 +63,7 @@ pub fn login(db: &OpenDatabase, name: &str, database: &str) -> SqlResult<Login> 
 
 /// Returns the scopes of a session's initial settings, in increasing precedence: global, per database, per role, and per role in
 /// the database.
-fn settings_places(database: u32, role: u32) -> [SettingsPlace; 4] {
+fn settings_places(database: u32, role: u32) -> [RoleSettingsKey; 4] {
     [(0, 0), (database, 0), (0, role), (database, role)]
 }
 
@@ -87,13 +87,13 @@ pub fn identity(
     setting: &str,
     value: &str,
 ) -> SqlResult<Option<Identity>> {
-    if !tells_identity(setting) && !is_for_superusers(setting) {
+    if !is_identity_setting(setting) && !is_for_superusers(setting) {
         return Ok(None);
     }
     ctx.identity(&db.catalog.view(txn), setting, value)
 }
 
-fn tells_identity(setting: &str) -> bool {
+fn is_identity_setting(setting: &str) -> bool {
     ["role", "session_authorization"].iter().any(|one| setting.eq_ignore_ascii_case(one))
 }
 
@@ -134,12 +134,12 @@ impl SessionContext {
     }
 
     /// Implements [`identity`] for a given catalog snapshot.
-    fn identity(&self, view: &CatalogView, setting: &str, name: &str) -> SqlResult<Option<Identity>> {
+    fn identity(&self, view: &CatalogSnapshot, setting: &str, name: &str) -> SqlResult<Option<Identity>> {
         if !self.begins_with(view, setting, name) {
             self.may_set(view, setting)?;
         }
         let is_role = setting.eq_ignore_ascii_case("role");
-        if is_role && name == "none" || !tells_identity(setting) {
+        if is_role && name == "none" || !is_identity_setting(setting) {
             return Ok(None);
         }
         let session = self.session();
@@ -163,7 +163,7 @@ impl SessionContext {
 
     /// Fails with 42501 if a non-superuser changes a superuser-only setting. Only settings that affect statements in this engine
     /// are checked.
-    pub fn may_set(&self, view: &CatalogView, setting: &str) -> SqlResult<()> {
+    pub fn may_set(&self, view: &CatalogSnapshot, setting: &str) -> SqlResult<()> {
         if !is_for_superusers(setting) || view.is_superuser(self.role()) {
             return Ok(());
         }
@@ -172,7 +172,7 @@ impl SessionContext {
     }
 
     /// Whether this is the session's initial value from ALTER ROLE or ALTER DATABASE.
-    fn begins_with(&self, view: &CatalogView, setting: &str, value: &str) -> bool {
+    fn begins_with(&self, view: &CatalogSnapshot, setting: &str, value: &str) -> bool {
         let places = settings_places(view.own_database(), self.session().login_role);
         let all = places.into_iter().flat_map(|place| view.role_settings(place));
         let own =
@@ -194,7 +194,7 @@ impl SessionContext {
     }
 
     /// Applies a change of the `role` setting that was made within the current statement.
-    pub(crate) fn take_role(&mut self, view: &CatalogView, name: &str) -> SqlResult<()> {
+    pub(crate) fn apply_role_change(&mut self, view: &CatalogSnapshot, name: &str) -> SqlResult<()> {
         if self.session().lends_rights {
             return Ok(());
         }
@@ -207,13 +207,13 @@ impl SessionContext {
     /// the default.
     pub fn set(
         &mut self,
-        view: &CatalogView,
+        view: &CatalogSnapshot,
         name: &str,
         value: Option<&str>,
         local: bool,
     ) -> SqlResult<String> {
         let (new, identity) = self.set_known(view, name, value, local)?;
-        if tells_identity(name) {
+        if is_identity_setting(name) {
             let is_role = name.eq_ignore_ascii_case("role");
             self.change(|session| {
                 if !is_role {
@@ -227,9 +227,9 @@ impl SessionContext {
     }
 
     /// Like `set`, but a role change takes effect only with the next statement.
-    pub(crate) fn set_for_later(
+    pub(crate) fn set_for_next_statement(
         &self,
-        view: &CatalogView,
+        view: &CatalogSnapshot,
         name: &str,
         value: Option<&str>,
         local: bool,
@@ -240,12 +240,12 @@ impl SessionContext {
     /// Changes a setting. Returns the new value and, for `role` or `session_authorization`, the new identity.
     fn set_known(
         &self,
-        view: &CatalogView,
+        view: &CatalogSnapshot,
         name: &str,
         value: Option<&str>,
         local: bool,
     ) -> SqlResult<(String, Option<Identity>)> {
-        if self.session().lends_rights && tells_identity(name) {
+        if self.session().lends_rights && is_identity_setting(name) {
             let message = format!("cannot set parameter \"{name}\" within security-definer function");
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
@@ -253,14 +253,16 @@ impl SessionContext {
         if let (Some(settings), Some(value), Some(identity)) = (self.settings(), value, identity) {
             settings.know_role(value, identity);
         }
-        if let Some(undone) = &self.undone_settings {
+        if let Some(undone) = &self.settings_undo_log {
             undone.note(self, name, local);
         }
         let new = match self.settings() {
             Some(settings) => {
                 let before = settings.show(name).unwrap_or_default();
                 let new = settings.set(name, value, local)?;
-                if let Some(message) = crate::session::transaction_modes::too_late(name, &before, &new) {
+                if let Some(message) =
+                    crate::session::transaction_modes::late_mode_change_error(name, &before, &new)
+                {
                     settings.set(name, Some(&before), local)?;
                     return Err(SqlError::new(sqlstate::ACTIVE_TRANSACTION, message));
                 }
@@ -273,7 +275,7 @@ impl SessionContext {
     }
 
     /// Whether `row_security` is on. If it is off, a statement that policies would filter fails instead.
-    pub fn is_secured(&self) -> bool {
+    pub fn row_security_enabled(&self) -> bool {
         self.session().settings.get("row_security").is_none_or(|on| on != "off")
     }
 
@@ -285,7 +287,7 @@ impl SessionContext {
 
     /// Returns a role's name as this session sees it. If the client's user name is not a role, the bootstrap superuser appears
     /// under that name.
-    pub(crate) fn role_name<'a>(&'a self, view: &'a CatalogView, oid: u32) -> Option<&'a str> {
+    pub(crate) fn role_name<'a>(&'a self, view: &'a CatalogSnapshot, oid: u32) -> Option<&'a str> {
         let session = self.session();
         if oid == SUPERUSER && session.is_unlisted && view.role_named(&session.user).is_none() {
             return Some(&session.user);
@@ -294,13 +296,13 @@ impl SessionContext {
     }
 
     /// Returns a role's name for messages and `pg_get_userbyid`, or `unknown (OID=n)` if the role does not exist.
-    pub fn role_shown<'a>(&'a self, view: &'a CatalogView, oid: u32) -> Cow<'a, str> {
+    pub fn role_display_name<'a>(&'a self, view: &'a CatalogSnapshot, oid: u32) -> Cow<'a, str> {
         let name = self.role_name(view, oid).map(Cow::Borrowed);
         name.unwrap_or_else(|| format!("unknown (OID={oid})").into())
     }
 
     /// Returns the OID of a role, given its name as this session sees it.
-    pub fn role_named(&self, view: &CatalogView, name: &str) -> SqlResult<u32> {
+    pub fn role_named(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<u32> {
         let session = self.session();
         match view.role_named(name) {
             Some(role) => Ok(role.oid),
@@ -313,7 +315,7 @@ impl SessionContext {
     }
 
     /// Resolves a role specification such as CURRENT_USER to an OID. PUBLIC is an error.
-    pub fn role_meant(&self, view: &CatalogView, role: &RoleName) -> SqlResult<u32> {
+    pub fn resolve_role(&self, view: &CatalogSnapshot, role: &RoleName) -> SqlResult<u32> {
         match role {
             RoleName::Name(name, _) => self.role_named(view, name),
             RoleName::CurrentRole | RoleName::CurrentUser => Ok(self.session().role),

@@ -100,7 +100,7 @@ impl IsolationLevel {
 }
 
 /// Returns the error message if this change of a transaction mode is not allowed after the transaction's first query.
-pub(crate) fn too_late(setting: &str, before: &str, new: &str) -> Option<&'static str> {
+pub(crate) fn late_mode_change_error(setting: &str, before: &str, new: &str) -> Option<&'static str> {
     let is = |name: &str| setting.eq_ignore_ascii_case(name);
     match () {
         () if is(DEFERRABLE) => Some("SET TRANSACTION [NOT] DEFERRABLE must be called before any query"),

@@ -1,14 +1,14 @@
 //! The `pg_aggregate` and `pg_operator` catalogs.
 
 use sextant_catalog::{
-    AggregateInfo, Commented, PG_CATALOG, RoutineInfo, Steps, operators, rows, stored_expr,
+    AggregateFunctions, AggregateInfo, ObjectAddress, PG_CATALOG, RoutineInfo, operators, rows, stored_expr,
 };
 use sextant_parser::ast::ExprKind;
 use sextant_values::{Datum, SqlResult};
 
-use super::{Definition, Seen, SystemRelation, char, procedures};
+use super::{Definition, SystemRelation, SystemScanContext, char, procedures};
 use crate::aggregates;
-use crate::aggregates::Takes;
+use crate::aggregates::InputOrder;
 
 pub(super) const ALL: &[Definition] = &[
     (
@@ -31,24 +31,24 @@ pub(super) const ALL: &[Definition] = &[
 ];
 
 /// Returns the function OID and the argument count of a stored call expression.
-pub(super) fn called(text: &str) -> (u32, usize) {
+pub(super) fn stored_call_target(text: &str) -> (u32, usize) {
     let Ok(tree) = stored_expr::expression(text) else { return (0, 0) };
     let ExprKind::Call(call) = &tree.kind else { return (0, 0) };
     let systems = || procedures::named(call.name.name()).first().map_or(0, |known| known.oid);
-    (stored_expr::routine_of_name(&call.name).unwrap_or_else(systems), call.args.len())
+    (stored_expr::routine_oid_in_name(&call.name).unwrap_or_else(systems), call.args.len())
 }
 
 /// Returns the function OID of a stored call, or 0 if there is none.
 fn function(text: Option<&String>) -> Datum {
-    Datum::Oid(text.map_or(0, |text| called(text).0))
+    Datum::Oid(text.map_or(0, |text| stored_call_target(text).0))
 }
 
-fn of_aggregates(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn of_aggregates(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let systems = procedures::all().filter(|known| known.kind == "a").map(|known| {
-        let takes = aggregates::named(&known.name).first().map(|of| of.run.takes);
+        let takes = aggregates::overloads(&known.name).first().map(|of| of.run.input_order);
         let (kind, direct) = match takes {
-            Some(Takes::Sorted(direct)) => ("o", direct as i16),
-            Some(Takes::Hypothetical) => ("h", 1),
+            Some(InputOrder::OrderedSet(direct)) => ("o", direct as i16),
+            Some(InputOrder::Hypothetical) => ("h", 1),
             _ => ("n", 0),
         };
         relation.row(&[
@@ -67,7 +67,9 @@ fn made_row(relation: &SystemRelation, routine: &RoutineInfo, of: &AggregateInfo
     let text = |text: &Option<String>| text.as_deref().map_or(Datum::Null, Datum::text);
     // FINALFUNC_EXTRA is inferred from the final function having extra arguments after the state.
     let given = 1 + of.direct.map_or(0, |(count, _)| count);
-    let sees_types = |steps: &Steps| steps.finish.as_ref().is_some_and(|call| called(call).1 > given);
+    let sees_types = |steps: &AggregateFunctions| {
+        steps.finish.as_ref().is_some_and(|call| stored_call_target(call).1 > given)
+    };
     let sort_operator = of.sort_operator.as_ref().and_then(|symbol| {
         let side = routine.inputs().next()?.of.ty;
         operators::exact(symbol, &[side, side]).map(|operator| operator.oid)
@@ -108,17 +110,17 @@ fn made_row(relation: &SystemRelation, routine: &RoutineInfo, of: &AggregateInfo
     relation.row(&row)
 }
 
-fn of_operators(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn of_operators(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let kind = |sides: usize| char(if sides == 2 { "b" } else { "l" });
     let systems = operators::all().iter().map(|operator| {
-        let types: Vec<u32> = operator.sides.iter().map(|side| side.oid).collect();
+        let types: Vec<u32> = operator.operand_types.iter().map(|side| side.oid).collect();
         let (left, right) = sides(&types);
         relation.row(&[
             ("oid", Datum::Oid(operator.oid)),
             ("oprname", Datum::text(operator.symbol)),
             ("oprnamespace", Datum::Oid(PG_CATALOG)),
-            ("oprowner", Datum::Oid(rows::OWNER)),
-            ("oprkind", kind(operator.sides.len())),
+            ("oprowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
+            ("oprkind", kind(operator.operand_types.len())),
             ("oprcanmerge", Datum::Bool(operator.merges)),
             ("oprcanhash", Datum::Bool(operator.hashes)),
             ("oprleft", left),
@@ -148,7 +150,7 @@ fn of_operators(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec
             ("oid", Datum::Oid(routine.oid)),
             ("oprname", Datum::text(routine.name.as_str())),
             ("oprnamespace", Datum::Oid(routine.namespace)),
-            ("oprowner", Datum::Oid(seen.view.owner_of(Commented::Routine(routine.oid)))),
+            ("oprowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Routine(routine.oid)))),
             ("oprkind", kind(types.len())),
             ("oprcanmerge", Datum::Bool(of.merges)),
             ("oprcanhash", Datum::Bool(of.hashes)),

@@ -1,10 +1,10 @@
 //! The `pg_cast` catalog. Built-in casts are not implemented as SQL functions, so they have no `castfunc`.
 
-use sextant_catalog::CAST;
+use sextant_catalog::CAST_ROUTINE_NAME;
 use sextant_values::{Datum, SqlResult, SqlType, TypeClass, oids};
 
-use super::aggregates::called;
-use super::{Definition, Seen, SystemRelation, char};
+use super::aggregates::stored_call_target;
+use super::{Definition, SystemRelation, SystemScanContext, char};
 use crate::expr::cast;
 use crate::expr::cast::Context;
 
@@ -49,7 +49,7 @@ fn is_listed(from: SqlType, to: SqlType) -> bool {
 }
 
 /// Whether casts are listed for a type. Extension types need their extension to be installed, and `xid` and `cid` have none.
-fn has_casts(ty: SqlType, seen: &Seen<'_>) -> bool {
+fn has_casts(ty: SqlType, seen: &SystemScanContext<'_>) -> bool {
     match ty.oid {
         oids::CITEXT => seen.view.has_extension("citext"),
         oids::HSTORE => seen.view.has_extension("hstore"),
@@ -71,7 +71,7 @@ fn is_same_value(from: SqlType, to: SqlType) -> bool {
             ))
 }
 
-fn casts(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn casts(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let types = || {
         let all = SqlType::all().map(|(ty, _)| ty);
         let all = all.filter(|ty| !ty.is_array() && has_casts(*ty, seen));
@@ -94,7 +94,7 @@ fn casts(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>
             ("castmethod", char(if is_same_value(from, to) { "b" } else { "f" })),
         ])
     };
-    let made = seen.view.routines_named(CAST).iter().filter_map(|routine| {
+    let made = seen.view.routines_named(CAST_ROUTINE_NAME).iter().filter_map(|routine| {
         let (of, types) = (routine.cast()?, routine.input_oids());
         let method = match (&of.call, of.is_same) {
             (Some(_), _) => "f",
@@ -105,7 +105,7 @@ fn casts(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>
             ("oid", Datum::Oid(routine.oid)),
             ("castsource", Datum::Oid(types[0])),
             ("casttarget", Datum::Oid(types[1])),
-            ("castfunc", Datum::Oid(of.call.as_deref().map_or(0, |call| called(call).0))),
+            ("castfunc", Datum::Oid(of.call.as_deref().map_or(0, |call| stored_call_target(call).0))),
             ("castcontext", char(&of.context.to_string())),
             ("castmethod", char(method)),
         ]))

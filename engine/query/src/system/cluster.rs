@@ -1,13 +1,13 @@
 //! System relations for databases, sessions, settings and access methods.
 
-use sextant_catalog::rows::OWNER;
-use sextant_catalog::{AccessMethod, Commented, DatabaseInfo};
+use sextant_catalog::rows::BOOTSTRAP_OWNER;
+use sextant_catalog::{AccessMethod, DatabaseInfo, ObjectAddress};
 use sextant_values::{
     Array, Datum, Formatting, Interval, SqlResult, SqlType, TimeZone, decode_text, now_micros,
 };
 
-use super::{Definition, Seen, SystemRelation, char};
-use crate::functions::{FIRST_MULTI_ID, frozen_id};
+use super::{Definition, SystemRelation, SystemScanContext, char};
+use crate::functions::{FIRST_MULTIXACT_ID, frozen_id};
 use crate::{CursorInfo, PreparedInfo, SessionState, SettingInfo};
 
 pub(super) const ALL: &[Definition] = &[
@@ -28,7 +28,7 @@ pub(super) const ALL: &[Definition] = &[
                 relation.row(&[
                     ("oid", Datum::Oid(oid)),
                     ("spcname", Datum::text(name)),
-                    ("spcowner", Datum::Oid(OWNER)),
+                    ("spcowner", Datum::Oid(BOOTSTRAP_OWNER)),
                 ])
             };
             Ok([(1663, "pg_default"), (1664, "pg_global")].map(row).to_vec())
@@ -52,10 +52,10 @@ pub(super) const ALL: &[Definition] = &[
                 relation.row(&[
                     ("oid", Datum::Oid(oid)),
                     ("lanname", Datum::text(name)),
-                    ("lanowner", Datum::Oid(OWNER)),
+                    ("lanowner", Datum::Oid(BOOTSTRAP_OWNER)),
                     ("lanispl", Datum::Bool(is_own)),
                     ("lanpltrusted", Datum::Bool(is_own || name == "sql")),
-                    ("lanacl", seen.acl(Commented::Language(oid))),
+                    ("lanacl", seen.acl(ObjectAddress::Language(oid))),
                 ])
             };
             Ok([(12, "internal"), (14, "sql"), (13_500, "plpgsql")].map(row).to_vec())
@@ -141,12 +141,12 @@ fn seconds(offset: i32) -> Datum {
 }
 
 /// The text shown instead of a query that the role may not see.
-pub(super) const HIDDEN: &str = "<insufficient privilege>";
+pub(super) const INSUFFICIENT_PRIVILEGE_TEXT: &str = "<insufficient privilege>";
 
-fn databases(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let frozen = frozen_id(seen.cx)?;
     let row = |oid: u32, listed: Option<&DatabaseInfo>| {
-        let on = Commented::Database(oid);
+        let on = ObjectAddress::Database(oid);
         let locale = seen.view.locale_of(oid);
         let text = |text: Option<String>| text.map_or(Datum::Null, Datum::text);
         relation.row(&[
@@ -160,7 +160,7 @@ fn databases(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Da
             ("datallowconn", Datum::Bool(listed.is_none_or(|database| database.allows_connections))),
             ("datconnlimit", Datum::Int4(listed.map_or(-1, |database| database.connection_limit))),
             ("datfrozenxid", Datum::Oid(frozen)),
-            ("datminmxid", Datum::Oid(FIRST_MULTI_ID)),
+            ("datminmxid", Datum::Oid(FIRST_MULTIXACT_ID)),
             ("dattablespace", Datum::Oid(1663)),
             ("datcollate", Datum::text(locale.collate)),
             ("datctype", Datum::text(locale.ctype)),
@@ -174,11 +174,11 @@ fn databases(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Da
     }
 }
 
-fn sessions(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let now = now_micros();
     let ago = |seconds: f64| Datum::TimestampTz(now - (seconds * 1e6) as i64);
     let row = |session: SessionState| {
-        let role = seen.cx.ctx.role_named(&seen.view, &session.user).unwrap_or(OWNER);
+        let role = seen.cx.ctx.role_named(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER);
         let (address, port) = match session.client {
             Some(addr) => {
                 let ip = addr.ip().to_canonical().to_string();
@@ -198,11 +198,11 @@ fn sessions(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Dat
             ("usename", Datum::text(session.user)),
             ("application_name", Datum::text(session.application)),
         ];
-        if !seen.may_watch(role) {
+        if !seen.may_see_activity_of(role) {
             known.extend([
                 ("client_port", Datum::Null),
                 ("query_id", Datum::Null),
-                ("query", Datum::text(HIDDEN)),
+                ("query", Datum::text(INSUFFICIENT_PRIVILEGE_TEXT)),
             ]);
             return Ok(relation.row(&known));
         }
@@ -227,7 +227,7 @@ fn sessions(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Dat
     seen.cx.ctx.sessions().map_or(Ok(Vec::new()), |sessions| sessions.all().into_iter().map(row).collect())
 }
 
-fn settings(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn settings(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let text = |text: Option<&str>| text.map_or(Datum::Null, Datum::text);
     let row = |info: SettingInfo| {
         let words = info.words.iter().map(|word| Datum::text(*word)).collect();

@@ -1,10 +1,10 @@
 //! The `pg_stat_ssl` and `pg_stat_gssapi` views, which show how connections are encrypted.
 
-use sextant_catalog::rows::OWNER;
+use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_values::Datum;
 
-use super::statistics::known;
-use super::{Definition, Seen, SystemRelation};
+use super::statistics::null_padded_row;
+use super::{Definition, SystemRelation, SystemScanContext};
 use crate::SessionState;
 
 pub(super) const ALL: &[Definition] = &[
@@ -27,15 +27,16 @@ pub(super) const ALL: &[Definition] = &[
 /// Returns one row for each session that the role may see: its process ID followed by the columns from `said`.
 fn of_sessions(
     relation: &SystemRelation,
-    seen: &Seen<'_>,
+    seen: &SystemScanContext<'_>,
     said: fn(&SessionState) -> Vec<Datum>,
 ) -> Vec<Vec<Datum>> {
     let sessions = seen.cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
     let is_shown = |session: &&SessionState| {
-        seen.may_watch(seen.cx.ctx.role_named(&seen.view, &session.user).unwrap_or(OWNER))
+        seen.may_see_activity_of(seen.cx.ctx.role_named(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER))
     };
-    let row =
-        |session: &SessionState| known(relation, [vec![Datum::Int4(session.pid)], said(session)].concat());
+    let row = |session: &SessionState| {
+        null_padded_row(relation, [vec![Datum::Int4(session.pid)], said(session)].concat())
+    };
     sessions.iter().filter(is_shown).map(row).collect()
 }
 

@@ -6,9 +6,9 @@ use sextant_catalog::{ColumnInfo, FIRST_USER_OID, PG_CATALOG, Relation, TableInf
 use sextant_values::types::{ARRAY_OF, ROW_OF};
 use sextant_values::{Datum, SqlResult};
 
-use super::aggregates::called;
+use super::aggregates::stored_call_target;
 use super::relations::default_oid;
-use super::{Definition, Seen, SystemRelation, char};
+use super::{Definition, SystemRelation, SystemScanContext, char};
 use crate::bind::{Binder, Scope};
 use crate::expr::Expr;
 
@@ -26,7 +26,7 @@ pub(super) const ALL: &[Definition] = &[(
     dependencies,
 )];
 
-fn dependencies(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn dependencies(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = Vec::new();
     let mut depends = |(class, object): (u32, u32), (of, on, part): (u32, u32, usize), kind: &str| {
         rows.push(relation.row(&[
@@ -101,7 +101,7 @@ type Depends<'a> = dyn FnMut((u32, u32), (u32, u32, usize), &str) + 'a;
 
 /// Records the dependencies of types. A table's row type depends on the table, whereas the relation of a standalone composite type
 /// depends on the type.
-fn of_types(seen: &Seen<'_>, depends: &mut Depends<'_>) {
+fn of_types(seen: &SystemScanContext<'_>, depends: &mut Depends<'_>) {
     let is_users = |oid: u32| oid >= FIRST_USER_OID;
     let declared = |column: &ColumnInfo| match &column.declared {
         Some(info) if info.is_element_of(column.ty) => info.oid + ARRAY_OF,
@@ -137,10 +137,10 @@ fn of_types(seen: &Seen<'_>, depends: &mut Depends<'_>) {
 }
 
 /// Records the dependencies of routines on their parameter and result types, and of casts on their types and function.
-fn of_routines(seen: &Seen<'_>, depends: &mut Depends<'_>) {
+fn of_routines(seen: &SystemScanContext<'_>, depends: &mut Depends<'_>) {
     for routine in seen.view.routines() {
         if let Some(cast) = routine.cast() {
-            let function = cast.call.as_deref().map_or(0, |call| called(call).0);
+            let function = cast.call.as_deref().map_or(0, |call| stored_call_target(call).0);
             if function >= FIRST_USER_OID {
                 depends((CAST, routine.oid), (ROUTINE, function, 0), "n");
             }
@@ -156,13 +156,13 @@ fn of_routines(seen: &Seen<'_>, depends: &mut Depends<'_>) {
 }
 
 /// Returns the sequences on which a column's default calls `nextval`.
-fn sequences_of(column: &ColumnInfo, table: &TableInfo, seen: &Seen<'_>) -> SqlResult<Vec<u32>> {
+fn sequences_of(column: &ColumnInfo, table: &TableInfo, seen: &SystemScanContext<'_>) -> SqlResult<Vec<u32>> {
     let Some(text) = column.default.as_deref().filter(|text| text.contains("nextval")) else {
         return Ok(Vec::new());
     };
     let mut binder = Binder::new(seen.cx.db()?, seen.cx.ctx, seen.view.clone(), &[])?;
     let (default, _) =
-        binder.over_row(&stored_expr::expression(text)?, &Scope::of_table(table, &table.name))?;
+        binder.row_expression(&stored_expr::expression(text)?, &Scope::of_table(table, &table.name))?;
     let mut sequences = Vec::new();
     default.any(&mut |part| {
         if let Expr::NextVal(sequence) = part {

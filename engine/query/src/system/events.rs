@@ -1,9 +1,9 @@
 //! The `pg_event_trigger` catalog, and the functions that report DDL commands and dropped objects to event triggers.
 
-use sextant_catalog::{CatalogEvent, Commented, EventObject, EventTrigger};
+use sextant_catalog::{CatalogEvent, EventObject, EventTrigger, ObjectAddress};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType};
 
-use super::{Definition, Seen};
+use super::{Definition, SystemScanContext};
 
 const PROTOCOL_VIOLATED: &str = "39P03";
 
@@ -22,7 +22,7 @@ pub(super) const ALL: &[Definition] = &[
                     ("oid", Datum::Oid(one.oid)),
                     ("evtname", Datum::text(one.name)),
                     ("evtevent", Datum::text(one.event)),
-                    ("evtowner", Datum::Oid(seen.view.owner_of(Commented::EventTrigger(one.oid)))),
+                    ("evtowner", Datum::Oid(seen.view.owner_of(ObjectAddress::EventTrigger(one.oid)))),
                     ("evtfoid", Datum::Oid(one.function)),
                     ("evtenabled", Datum::text(one.state)),
                     ("evttags", tags),
@@ -54,7 +54,7 @@ pub(super) const ALL: &[Definition] = &[
             let event = event(seen, "sql_drop", "a sql_drop event trigger function", relation.name)?;
             let row = |object: &EventObject| {
                 let is_part = matches!(object.kind, "index" | "trigger");
-                let is_column = object.place.2 != 0;
+                let is_column = object.object_key.2 != 0;
                 let name = object.address.last().filter(|_| !is_column && object.args.is_empty());
                 let own = [
                     ("original", Datum::Bool(!is_part)),
@@ -76,7 +76,12 @@ fn texts(all: &[String]) -> Datum {
 }
 
 /// Returns the event that the running event trigger was fired for. Fails with 39P03 outside a trigger for the event `name`.
-fn event<'a>(seen: &Seen<'a>, name: &str, whom: &str, asked: &str) -> SqlResult<&'a CatalogEvent> {
+fn event<'a>(
+    seen: &SystemScanContext<'a>,
+    name: &str,
+    whom: &str,
+    asked: &str,
+) -> SqlResult<&'a CatalogEvent> {
     seen.cx
         .ctx
         .event()
@@ -85,7 +90,7 @@ fn event<'a>(seen: &Seen<'a>, name: &str, whom: &str, asked: &str) -> SqlResult<
 }
 
 fn of_object(object: &EventObject) -> [(&'static str, Datum); 6] {
-    let (class, oid, part) = object.place;
+    let (class, oid, part) = object.object_key;
     [
         ("classid", Datum::Oid(class)),
         ("objid", Datum::Oid(oid)),

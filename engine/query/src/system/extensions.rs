@@ -1,6 +1,6 @@
 //! The `pg_extension` and `pg_available_extensions` relations.
 
-use sextant_catalog::rows::OWNER;
+use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_catalog::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
 use sextant_values::Datum;
 
@@ -17,7 +17,7 @@ pub(super) const ALL: &[Definition] = &[
                 relation.row(&[
                     ("oid", Datum::Oid(of.oid)),
                     ("extname", Datum::text(of.name)),
-                    ("extowner", Datum::Oid(OWNER)),
+                    ("extowner", Datum::Oid(BOOTSTRAP_OWNER)),
                     ("extnamespace", Datum::Oid(namespace)),
                     ("extrelocatable", Datum::Bool(of.name != PLPGSQL.name)),
                     ("extversion", Datum::text(of.version)),
@@ -38,7 +38,7 @@ pub(super) const ALL: &[Definition] = &[
                     ("name", Datum::text(of.name)),
                     ("default_version", Datum::text(of.version)),
                     ("installed_version", if is_made { Datum::text(of.version) } else { Datum::Null }),
-                    ("comment", Datum::text(of.about)),
+                    ("comment", Datum::text(of.description)),
                 ])
             };
             Ok(EXTENSIONS.iter().map(row).collect())

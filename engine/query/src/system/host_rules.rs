@@ -2,7 +2,7 @@
 
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::{Definition, Seen, SystemRelation};
+use super::{Definition, SystemRelation, SystemScanContext};
 
 /// One line of the client authentication file, as shown in `pg_hba_file_rules`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -42,7 +42,7 @@ pub(super) const ALL: &[Definition] = &[(
     rules,
 )];
 
-fn rules(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     if !seen.view.is_superuser(seen.cx.ctx.role()) {
         let message = format!("permission denied for view {}", relation.name);
         return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));

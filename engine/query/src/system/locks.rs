@@ -2,12 +2,12 @@
 
 use std::collections::HashMap;
 
-use sextant_catalog::rows::OWNER;
+use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_tables::txn::{LockEntry, Locked};
 use sextant_values::{Datum, SqlResult};
 
-use super::cluster::HIDDEN;
-use super::{Definition, Seen, SystemRelation};
+use super::cluster::INSUFFICIENT_PRIVILEGE_TEXT;
+use super::{Definition, SystemRelation, SystemScanContext};
 
 pub(super) const ALL: &[Definition] = &[
     (
@@ -32,7 +32,7 @@ pub(super) const ALL: &[Definition] = &[
 /// The nominal number of rows per page, used to show a row ID as a page and tuple number.
 const ROWS: u64 = 1 << 15;
 
-fn locks(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn locks(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let sessions = seen.cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
     let pids: HashMap<_, i32> = sessions.iter().filter_map(|of| Some((of.owner?, of.pid))).collect();
     let row = |lock: LockEntry| {
@@ -70,17 +70,17 @@ fn locks(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>
     Ok(seen.cx.db()?.txns.locks_now().into_iter().map(row).collect())
 }
 
-fn statements(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn statements(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let all = seen.cx.db()?.statements.all();
-    let may_watch = seen.may_watch(OWNER);
-    let row = |tally: &std::sync::Arc<crate::database::statement_stats::Tally>| {
+    let may_watch = seen.may_see_activity_of(BOOTSTRAP_OWNER);
+    let row = |tally: &std::sync::Arc<crate::database::statement_stats::StatementStatsEntry>| {
         let counts = tally.counts();
         relation.row(&[
-            ("userid", Datum::Oid(OWNER)),
+            ("userid", Datum::Oid(BOOTSTRAP_OWNER)),
             ("dbid", Datum::Oid(seen.view.own_database())),
             ("toplevel", Datum::Bool(true)),
             ("queryid", Datum::Int8(tally.id)),
-            ("query", Datum::text(if may_watch { tally.text.as_str() } else { HIDDEN })),
+            ("query", Datum::text(if may_watch { tally.text.as_str() } else { INSUFFICIENT_PRIVILEGE_TEXT })),
             ("total_plan_time", Datum::Float8(0.0)),
             ("min_plan_time", Datum::Float8(0.0)),
             ("max_plan_time", Datum::Float8(0.0)),
@@ -88,8 +88,8 @@ fn statements(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
             ("stddev_plan_time", Datum::Float8(0.0)),
             ("calls", Datum::Int8(counts.calls as i64)),
             ("total_exec_time", Datum::Float8(counts.total)),
-            ("min_exec_time", Datum::Float8(counts.least)),
-            ("max_exec_time", Datum::Float8(counts.most)),
+            ("min_exec_time", Datum::Float8(counts.min_time)),
+            ("max_exec_time", Datum::Float8(counts.max_time)),
             ("mean_exec_time", Datum::Float8(counts.mean())),
             ("stddev_exec_time", Datum::Float8(counts.deviation())),
             ("rows", Datum::Int8(counts.rows as i64)),

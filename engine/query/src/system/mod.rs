@@ -53,7 +53,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 pub use host_rules::{HostRule, HostRuleColumns};
-use sextant_catalog::CatalogView;
+use sextant_catalog::CatalogSnapshot;
 use sextant_values::{Datum, Formatting, SqlResult, SqlType, decode_text, oids};
 
 use crate::expr::EvalCx;
@@ -68,11 +68,11 @@ pub struct SystemRelation {
 }
 
 /// The function that computes the rows of a system relation.
-type Rows = fn(&SystemRelation, &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>>;
+type Rows = fn(&SystemRelation, &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>>;
 
 /// The catalog snapshot and evaluation context from which system rows are computed.
-pub struct Seen<'a> {
-    view: Arc<CatalogView>,
+pub struct SystemScanContext<'a> {
+    view: Arc<CatalogSnapshot>,
     cx: &'a EvalCx<'a>,
 }
 
@@ -134,7 +134,7 @@ const AS_FUNCTIONS: [(&str, &str); 6] = [
 ];
 
 /// Returns the system relation that supplies the rows of the function `name`.
-pub(crate) fn of_function(schema: Option<&str>, name: &str) -> Option<&'static SystemRelation> {
+pub(crate) fn relation_of_function(schema: Option<&str>, name: &str) -> Option<&'static SystemRelation> {
     let (_, relation) = AS_FUNCTIONS.iter().find(|(function, _)| *function == name)?;
     find(schema, relation)
 }
@@ -153,7 +153,7 @@ impl std::fmt::Debug for SystemRelation {
 impl SystemRelation {
     /// Computes the current rows of the relation.
     pub fn read(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-        (self.rows)(self, &Seen { view: cx.view()?, cx })
+        (self.rows)(self, &SystemScanContext { view: cx.view()?, cx })
     }
 
     /// Builds a row from the given columns. The others get their type's neutral value: false, zero, an empty `"char"` or NULL.

@@ -1,9 +1,9 @@
 //! The catalogs of ownership and privileges: `pg_shdepend`, `pg_default_acl` and `pg_init_privs`.
 
-use sextant_catalog::{Commented, Kind, SUPERUSER};
+use sextant_catalog::{AclObjectKind, ObjectAddress, SUPERUSER};
 use sextant_values::{Datum, SqlResult};
 
-use super::{Definition, Seen, SystemRelation, char};
+use super::{Definition, SystemRelation, SystemScanContext, char};
 use crate::functions::shown_acl;
 
 /// The OID of `pg_authid`.
@@ -22,7 +22,7 @@ pub(super) const ALL: &[Definition] = &[
         826,
         "pg_default_acl",
         "oid oid, defaclrole oid, defaclnamespace oid, defaclobjtype char, defaclacl _text",
-        later,
+        default_acls,
     ),
     (
         3394,
@@ -32,23 +32,23 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-impl Seen<'_> {
+impl SystemScanContext<'_> {
     /// Whether the current role may see the activity of sessions that belong to `role`.
-    pub(super) fn may_watch(&self, role: u32) -> bool {
+    pub(super) fn may_see_activity_of(&self, role: u32) -> bool {
         const READ_ALL_STATS: u32 = 3375;
         let own = self.cx.ctx.role();
         self.view.inherits(own, role) || self.view.inherits(own, READ_ALL_STATS)
     }
 
     /// Returns an object's ACL, or NULL if it has only the default privileges.
-    pub(super) fn acl(&self, on: Commented) -> Datum {
-        let acl = self.view.acl_kept(on.place());
+    pub(super) fn acl(&self, on: ObjectAddress) -> Datum {
+        let acl = self.view.explicit_acl(on.object_key());
         acl.map_or(Datum::Null, |acl| shown_acl(self.cx, &self.view, &acl))
     }
 }
 
 /// Computes `pg_shdepend`: each object depends on its owner and on every role in its ACL.
-fn dependencies(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn dependencies(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |(class, oid, part): (u32, u32, i32), role: u32, kind: &str| {
         // Shared objects belong to no database.
         let database = if class == DATABASES { 0 } else { seen.view.own_database() };
@@ -66,8 +66,8 @@ fn dependencies(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec
     let mut rows: Vec<Vec<Datum>> =
         owners.map(|((class, oid), owner)| row((class, oid, 0), owner, "o")).collect();
     for (place, acl) in seen.view.acls() {
-        let owner = Commented::of_place(*place).map(|on| seen.view.owner_of(on));
-        let mut roles: Vec<u32> = acl.0.iter().flat_map(|given| [given.to, given.by]).collect();
+        let owner = ObjectAddress::from_object_key(*place).map(|on| seen.view.owner_of(on));
+        let mut roles: Vec<u32> = acl.0.iter().flat_map(|given| [given.grantee, given.grantor]).collect();
         roles.retain(|role| *role != 0 && *role != SUPERUSER && Some(*role) != owner);
         roles.sort_unstable();
         roles.dedup();
@@ -76,25 +76,26 @@ fn dependencies(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec
     Ok(rows)
 }
 
-fn later(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let row = |(n, ((role, schema, kind), acl)): (usize, (&(u32, u32, Kind), &std::sync::Arc<_>))| {
-        relation.row(&[
-            // This OID is arbitrary, because nothing refers to it.
-            ("oid", Datum::Oid(n as u32 + 1)),
-            ("defaclrole", Datum::Oid(*role)),
-            ("defaclnamespace", Datum::Oid(*schema)),
-            ("defaclobjtype", char(kind.letter())),
-            ("defaclacl", shown_acl(seen.cx, &seen.view, acl)),
-        ])
-    };
+fn default_acls(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row =
+        |(n, ((role, schema, kind), acl)): (usize, (&(u32, u32, AclObjectKind), &std::sync::Arc<_>))| {
+            relation.row(&[
+                // This OID is arbitrary, because nothing refers to it.
+                ("oid", Datum::Oid(n as u32 + 1)),
+                ("defaclrole", Datum::Oid(*role)),
+                ("defaclnamespace", Datum::Oid(*schema)),
+                ("defaclobjtype", char(kind.letter())),
+                ("defaclacl", shown_acl(seen.cx, &seen.view, acl)),
+            ])
+        };
     Ok(seen.view.default_acls().enumerate().map(row).collect())
 }
 
 /// Computes `pg_init_privs`: the privileges of a new database, which dumps omit.
-fn initial(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn initial(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let initial = seen.view.initial_acls();
-    let row = |(on, acl): (Commented, _)| {
-        let (class, oid, part) = on.place();
+    let row = |(on, acl): (ObjectAddress, _)| {
+        let (class, oid, part) = on.object_key();
         relation.row(&[
             ("objoid", Datum::Oid(oid)),
             ("classoid", Datum::Oid(class)),

@@ -4,11 +4,13 @@
 use std::collections::HashMap;
 use std::sync::{Arc, LazyLock};
 
-use sextant_catalog::{Commented, PG_CATALOG, RoutineInfo, TriggerInfo, Way, operators, routines, rows};
+use sextant_catalog::{
+    ObjectAddress, PG_CATALOG, ParameterMode, RoutineInfo, TriggerInfo, operators, routines, rows,
+};
 use sextant_values::functions::Volatility;
 use sextant_values::{Array, Datum, SqlResult, SqlType, TypeClass, oids};
 
-use super::{Definition, Seen, SystemRelation, char};
+use super::{Definition, SystemRelation, SystemScanContext, char};
 use crate::aggregates::WindowFunction;
 use crate::bind::SYSTEM_TRIGGERS;
 use crate::{aggregates, functions};
@@ -109,7 +111,7 @@ static KNOWN: LazyLock<Vec<Procedure>> = LazyLock::new(|| {
         oid: 0,
         name: operator.function.to_owned(),
         kind: "f",
-        args: operator.sides.clone(),
+        args: operator.operand_types.clone(),
         result: operator.result,
         is_strict: true,
         gives_rows: false,
@@ -166,7 +168,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Procedure> {
 /// Returns the OID of the function that implements a built-in operator.
 pub(super) fn of_operator(operator: &operators::Operator) -> u32 {
     let named = named(operator.function);
-    let exact = named.iter().find(|known| known.args == operator.sides);
+    let exact = named.iter().find(|known| known.args == operator.operand_types);
     exact.or(named.first()).map_or(0, |known| known.oid)
 }
 
@@ -179,7 +181,7 @@ impl Procedure {
 }
 
 /// Returns the OID of a type's input, output, receive or send function.
-pub(super) fn of_type(ty: SqlType, kind: &str, direction: Direction) -> u32 {
+pub(super) fn io_function_oid(ty: SqlType, kind: &str, direction: Direction) -> u32 {
     named(&io_name(ty, kind, direction)).first().map_or(0, |procedure| procedure.oid)
 }
 
@@ -232,8 +234,12 @@ fn io_name(ty: SqlType, kind: &str, direction: Direction) -> String {
 }
 
 /// Builds the `pg_proc` row of a user-defined routine.
-fn of_user(relation: &SystemRelation, seen: &Seen<'_>, routine: &RoutineInfo) -> SqlResult<Vec<Datum>> {
-    let (table, mut stored) = routines::of_routine(routine);
+fn of_user(
+    relation: &SystemRelation,
+    seen: &SystemScanContext<'_>,
+    routine: &RoutineInfo,
+) -> SqlResult<Vec<Datum>> {
+    let (table, mut stored) = routines::pg_proc_row(routine);
     // These lists are stored in another format, so they are rebuilt below.
     for list in ["proargtypes", "proallargtypes", "proargmodes", "proargnames", "proargdefaults", "proconfig"]
     {
@@ -253,7 +259,7 @@ fn of_user(relation: &SystemRelation, seen: &Seen<'_>, routine: &RoutineInfo) ->
     put("proargtypes", vector(routine.input_oids()));
     let list = |ty: SqlType, all: Vec<Datum>| Datum::array(Array::of(ty, all));
     let every = &routine.parameters;
-    let has_ways = every.iter().any(|one| one.way != Way::In);
+    let has_ways = every.iter().any(|one| one.way != ParameterMode::In);
     let (mut types, mut ways) = (Datum::Null, Datum::Null);
     if has_ways {
         types = list(SqlType::OID, every.iter().map(|one| Datum::Oid(one.of.oid)).collect());
@@ -265,7 +271,7 @@ fn of_user(relation: &SystemRelation, seen: &Seen<'_>, routine: &RoutineInfo) ->
         every.iter().map(|one| Datum::text(one.name.as_deref().unwrap_or_default())).collect();
     let has_names = every.iter().any(|one| one.name.is_some());
     put("proargnames", if has_names { list(SqlType::TEXT, names) } else { Datum::Null });
-    let last = every.iter().rfind(|one| one.way == Way::Variadic);
+    let last = every.iter().rfind(|one| one.way == ParameterMode::Variadic);
     let element = last.map_or(0, |one| one.of.ty.element().map_or(one.of.oid, |element| element.oid));
     put("provariadic", Datum::Oid(element));
     let settings: Vec<Datum> = routine.settings.iter().map(|one| Datum::text(one.as_str())).collect();
@@ -278,15 +284,15 @@ fn of_user(relation: &SystemRelation, seen: &Seen<'_>, routine: &RoutineInfo) ->
         put("prolang", Datum::Oid(INTERNAL));
         put("prosrc", Datum::text("aggregate_dummy"));
     }
-    let on = Commented::Routine(routine.oid);
+    let on = ObjectAddress::Routine(routine.oid);
     put("proowner", Datum::Oid(seen.view.owner_of(on)));
     put("proacl", seen.acl(on));
     Ok(row)
 }
 
-fn triggers(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn triggers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let one = |trigger: &Arc<TriggerInfo>| {
-        let (table, mut stored) = routines::of_trigger(trigger);
+        let (table, mut stored) = routines::pg_trigger_row(trigger);
         // In `tgargs`, each argument is terminated by a zero byte.
         let args: Vec<u8> = trigger.args.iter().flat_map(|arg| arg.bytes().chain([0])).collect();
         stored[table.column("tgargs")] = Datum::Bytea(args.into());
@@ -295,7 +301,7 @@ fn triggers(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Dat
     seen.view.triggers().map(one).collect()
 }
 
-fn procedures(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn procedures(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |procedure: &Procedure| {
         let mut args = Array::of(SqlType::OID, procedure.args.iter().map(|ty| Datum::Oid(ty.oid)).collect());
         args.dims.iter_mut().for_each(|dim| dim.lower = 0);
@@ -308,7 +314,7 @@ fn procedures(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
             ("oid", Datum::Oid(procedure.oid)),
             ("proname", Datum::text(procedure.name.as_str())),
             ("pronamespace", Datum::Oid(PG_CATALOG)),
-            ("proowner", Datum::Oid(rows::OWNER)),
+            ("proowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("prolang", Datum::Oid(INTERNAL)),
             ("procost", Datum::Float4(1.0)),
             ("prokind", char(procedure.kind)),
@@ -328,7 +334,7 @@ fn procedures(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
             ("oid", Datum::Oid(oid)),
             ("proname", Datum::text(name)),
             ("pronamespace", Datum::Oid(PG_CATALOG)),
-            ("proowner", Datum::Oid(rows::OWNER)),
+            ("proowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("prolang", Datum::Oid(INTERNAL)),
             ("procost", Datum::Float4(1.0)),
             ("prokind", char("f")),

@@ -8,18 +8,18 @@ use parking_lot::Mutex;
 use sextant_catalog::rows::Row;
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{
-    AccessMethod, Commented, FIRST_USER_OID, IndexColumn, IndexInfo, PG_CATALOG, PG_EXTENSION,
-    PG_STATISTIC_EXT, PLPGSQL, PUBLIC, PartitionBound, Place, Relation, TEMPORARY, TableInfo, ViewInfo,
-    from_kept, is_kept, is_shared, is_state, operators, rows, stored_expr,
+    AccessMethod, FIRST_USER_OID, IndexColumn, IndexInfo, ObjectAddress, ObjectKey, PG_CATALOG, PG_EXTENSION,
+    PG_STATISTIC_EXT, PLPGSQL, PUBLIC, PartitionBound, Relation, TEMP_SCHEMA_PREFIX, TableInfo, ViewInfo,
+    from_stored_type, is_enabled_state_entry, is_shared, is_stored_definition, operators, rows, stored_expr,
 };
 use sextant_parser::ast::{ExprKind, Literal};
 use sextant_values::types::ROW_OF;
 use sextant_values::{Array, Datum, SqlResult, SqlType, text_of};
 
 use super::types::collation_of;
-use super::{Definition, Seen, SystemRelation, all, char};
-use crate::bind::{Binder, Scope, figured_name};
-use crate::functions::{FIRST_MULTI_ID, frozen_id};
+use super::{Definition, SystemRelation, SystemScanContext, all, char};
+use crate::bind::{Binder, Scope, implied_column_name};
+use crate::functions::{FIRST_MULTIXACT_ID, frozen_id};
 
 pub(super) const ALL: &[Definition] = &[
     (
@@ -83,27 +83,28 @@ pub(super) const ALL: &[Definition] = &[
         "pg_partitioned_table",
         "partrelid oid, partstrat char, partnatts int2, partdefid oid, partattrs int2vector, partclass oidvector, \
          partcollation oidvector, partexprs text",
-        divisions,
+        partitioned_tables,
     ),
     (2609, "pg_description", "objoid oid, classoid oid, objsubid int4, description text", comments),
     (2396, "pg_shdescription", "objoid oid, classoid oid, description text", |relation, seen| {
-        let shared = seen.view.comments().filter(|(place, _)| is_shared(place.0) && !is_kept(**place));
+        let shared =
+            seen.view.comments().filter(|(place, _)| is_shared(place.0) && !is_stored_definition(**place));
         Ok(shared.map(|comment| commented(relation, comment)).collect())
     }),
 ];
 
 /// Returns the stored catalog rows of all user-defined relations and types.
-fn described(seen: &Seen<'_>) -> impl Iterator<Item = Row> {
+fn described(seen: &SystemScanContext<'_>) -> impl Iterator<Item = Row> {
     let of = |relation: &Relation| match relation {
         Relation::Table(table) => {
-            let mut all = rows::of_table(table);
-            all.extend(table.checks.iter().map(|check| rows::of_check(table, check)));
-            all.extend(table.foreign_keys.iter().map(|key| rows::of_foreign_key(table, key)));
+            let mut all = rows::table_rows(table);
+            all.extend(table.checks.iter().map(|check| rows::check_constraint_row(table, check)));
+            all.extend(table.foreign_keys.iter().map(|key| rows::foreign_key_row(table, key)));
             all
         }
-        Relation::Index(index) => rows::of_index(index),
-        Relation::Sequence(sequence) => rows::of_sequence(sequence),
-        Relation::View(view) => rows::of_view(view),
+        Relation::Index(index) => rows::index_rows(index),
+        Relation::Sequence(sequence) => rows::sequence_rows(sequence),
+        Relation::View(view) => rows::view_rows(view),
     };
     // The stored system tables are skipped, because they are shown with PostgreSQL's definitions instead.
     let is_own = |relation: &&Relation| match relation {
@@ -112,11 +113,11 @@ fn described(seen: &Seen<'_>) -> impl Iterator<Item = Row> {
         _ => true,
     };
     let relations = seen.view.relations().filter(is_own).flat_map(of);
-    let types = seen.view.types().flat_map(|info| rows::of_type(info));
+    let types = seen.view.types().flat_map(|info| rows::type_rows(info));
     relations.chain(types).collect::<Vec<Row>>().into_iter()
 }
 
-fn stored(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn stored(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = Vec::new();
     for of in seen.view.relations() {
         if let Relation::View(view) = of
@@ -145,7 +146,7 @@ fn of_system_view(relation: &SystemRelation, view: &ViewInfo) -> SqlResult<Arc<[
     Ok(match MADE.lock().entry([relation.oid, view.oid, view.namespace]) {
         Entry::Occupied(known) => known.get().clone(),
         Entry::Vacant(place) => {
-            place.insert(among(relation, rows::of_view(view).into_iter())?.into()).clone()
+            place.insert(among(relation, rows::view_rows(view).into_iter())?.into()).clone()
         }
     })
 }
@@ -158,7 +159,7 @@ fn put(relation: &SystemRelation, row: &mut [Datum], name: &str, value: Datum) {
 }
 
 /// Computes `pg_rewrite`: the rules that define views, and user-defined rules.
-fn rules(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     for routine in seen.view.rules() {
         let Some(rule) = routine.rule() else { continue };
@@ -174,7 +175,7 @@ fn rules(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>
     Ok(rows)
 }
 
-fn classes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     for row in &mut rows {
         let Datum::Oid(oid) = row[0] else { continue };
@@ -191,7 +192,7 @@ fn classes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datu
                 put(relation, row, "relhastriggers", Datum::Bool(has_triggers));
                 let has_rules = table.materialized.is_some() || !seen.view.rules_on(oid).is_empty();
                 put(relation, row, "relhasrules", Datum::Bool(has_rules));
-                let is_parent = !seen.view.followers_of(oid).is_empty();
+                let is_parent = !seen.view.partitions_and_children(oid).is_empty();
                 put(relation, row, "relhassubclass", Datum::Bool(is_parent));
                 let of = table.partition_of.as_ref();
                 let parent = of.and_then(|of| seen.view.table(of.parent)?.partitioning.clone());
@@ -204,7 +205,7 @@ fn classes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datu
                 put(relation, row, "relam", Datum::Oid(index.shown_method().oid()));
                 put(relation, row, "relreplident", char("n"));
                 put(relation, row, "relispartition", Datum::Bool(seen.view.parent_of(oid).is_some()));
-                if seen.view.is_divided(oid) {
+                if seen.view.is_partitioned(oid) {
                     put(relation, row, "relkind", char("I"));
                     put(relation, row, "relhassubclass", Datum::Bool(!seen.view.children_of(oid).is_empty()));
                 }
@@ -227,11 +228,13 @@ fn classes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datu
     for row in &mut rows {
         if let Datum::Oid(oid) = row[0] {
             if seen.view.relation(oid).is_some_and(|of| {
-                seen.view.namespace_name(of.name().0).is_some_and(|schema| schema.starts_with(TEMPORARY))
+                seen.view
+                    .namespace_name(of.name().0)
+                    .is_some_and(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX))
             }) {
                 put(relation, row, "relpersistence", char("t"));
             }
-            let on = Commented::Relation(oid, 0);
+            let on = ObjectAddress::Relation(oid, 0);
             put(relation, row, "relowner", Datum::Oid(seen.view.owner_of(on)));
             put(relation, row, "relacl", seen.acl(on));
         }
@@ -241,7 +244,7 @@ fn classes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datu
             ("oid", Datum::Oid(system.oid)),
             ("relname", Datum::text(system.name)),
             ("relnamespace", Datum::Oid(PG_CATALOG)),
-            ("relowner", Datum::Oid(rows::OWNER)),
+            ("relowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("relam", Datum::Oid(2)),
             ("reltuples", Datum::Float4(-1.0)),
             ("relpersistence", char("p")),
@@ -256,12 +259,12 @@ fn classes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datu
     for row in &mut rows {
         let has_rows = kind.is_some_and(|kind| matches!(row[kind].as_str(), Some("r" | "m")));
         put(relation, row, "relfrozenxid", Datum::Oid(if has_rows { frozen } else { 0 }));
-        put(relation, row, "relminmxid", Datum::Oid(if has_rows { FIRST_MULTI_ID } else { 0 }));
+        put(relation, row, "relminmxid", Datum::Oid(if has_rows { FIRST_MULTIXACT_ID } else { 0 }));
     }
     Ok(rows)
 }
 
-fn attributes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     let place = |name: &str| relation.columns.iter().position(|(column, _)| *column == name).unwrap_or(0);
     let (ty, dims, collation) = (place("atttypid"), place("attndims"), place("attcollation"));
@@ -271,7 +274,7 @@ fn attributes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
     let (name, times, local) = (place("attname"), place("attinhcount"), place("attislocal"));
     for row in &mut rows {
         if let (&Datum::Oid(oid), &Datum::Int2(n)) = (&row[of], &row[number]) {
-            row[acl] = seen.acl(Commented::Relation(oid, i32::from(n)));
+            row[acl] = seen.acl(ObjectAddress::Relation(oid, i32::from(n)));
             row[times] = Datum::Int4(0);
             let column =
                 seen.view.table(oid).and_then(|table| table.columns.get(usize::try_from(n - 1).ok()?));
@@ -285,12 +288,12 @@ fn attributes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
             {
                 let parents = seen.view.parents_of(table);
                 let from = parents.iter().filter(|parent| parent.column(name).is_some()).count();
-                let is_local = seen.view.is_own_column(table, name);
+                let is_local = seen.view.is_local_column(table, name);
                 (row[times], row[local]) = (Datum::Int4(from as i32), Datum::Bool(is_local));
             }
         }
         let (Datum::Oid(oid), Datum::Int4(typmod)) = (&row[ty], &row[modifier]) else { continue };
-        let of = SqlType::from_stored_oid(*oid).map(|of| from_kept(SqlType { typmod: *typmod, ..of }));
+        let of = SqlType::from_stored_oid(*oid).map(|of| from_stored_type(SqlType { typmod: *typmod, ..of }));
         row[dims] = Datum::Int4(i32::from(of.is_some_and(SqlType::is_array)));
         if let Some(of) = of {
             row[ty] = Datum::Oid(seen.view.type_oid(of));
@@ -350,7 +353,7 @@ fn index_columns(table: &TableInfo, index: &IndexInfo) -> Vec<(String, SqlType)>
     for part in &index.columns {
         let name = match part.formula() {
             Some(formula) => {
-                stored_expr::expression(formula.text()).ok().and_then(|tree| figured_name(&tree))
+                stored_expr::expression(formula.text()).ok().and_then(|tree| implied_column_name(&tree))
             }
             None => part.column().map(|n| table.columns[n].name.clone()),
         };
@@ -371,7 +374,7 @@ pub(super) fn default_oid(relation: u32, n: usize) -> u32 {
 
 /// Computes `pg_attrdef`: column defaults and generation expressions. Identity columns have no row, and a string literal gets a
 /// cast to its column's type.
-fn defaults(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn defaults(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = Vec::new();
     for of in seen.view.relations() {
         if !matches!(of, Relation::Table(_) | Relation::View(_)) {
@@ -401,7 +404,7 @@ fn defaults(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Dat
 }
 
 /// Computes `pg_constraint` from the stored rows, adding derived columns such as those that a CHECK refers to.
-fn constraints(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     for trigger in seen.view.triggers().filter(|trigger| trigger.constraint.is_some()) {
         let Some(of) = seen.view.relation(trigger.relation) else { continue };
@@ -430,7 +433,7 @@ fn constraints(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<
             }
             // Mark a foreign key that a partition inherits from its parent, so that dumps omit it.
             if let Datum::Oid(table) = row[on]
-                && let Some(above) = seen.view.key_above(table, oid)
+                && let Some(above) = seen.view.parent_foreign_key(table, oid)
             {
                 put(relation, row, "conparentid", Datum::Oid(above));
                 put(relation, row, "conislocal", Datum::Bool(false));
@@ -456,7 +459,7 @@ fn constraints(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<
         let Some(columns) = checked_columns(table, oid, seen)? else { continue };
         let name = table.checks.iter().find(|check| check.oid == oid).map_or("", |check| &check.name);
         put(relation, row, "coninhcount", Datum::Int4(seen.view.parents_with_check(table, name) as i32));
-        put(relation, row, "conislocal", Datum::Bool(seen.view.is_own_check(table, name)));
+        put(relation, row, "conislocal", Datum::Bool(seen.view.is_local_check(table, name)));
         let numbers = columns.into_iter().map(|n| Datum::Int2(n as i16 + 1)).collect();
         put(relation, row, "conkey", Datum::array(Array::of(SqlType::INT2, numbers)));
     }
@@ -464,11 +467,15 @@ fn constraints(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<
 }
 
 /// Returns the columns that a CHECK constraint refers to, or `None` if the table has no CHECK with this OID.
-fn checked_columns(table: &TableInfo, oid: u32, seen: &Seen<'_>) -> SqlResult<Option<Vec<usize>>> {
+fn checked_columns(
+    table: &TableInfo,
+    oid: u32,
+    seen: &SystemScanContext<'_>,
+) -> SqlResult<Option<Vec<usize>>> {
     let Some(check) = table.checks.iter().find(|check| check.oid == oid) else { return Ok(None) };
     let mut binder = Binder::detached(seen.cx.ctx, seen.view.clone());
     let scope = Scope::of_table(table, &table.name);
-    let (condition, _) = binder.over_row(&stored_expr::expression(&check.condition)?, &scope)?;
+    let (condition, _) = binder.row_expression(&stored_expr::expression(&check.condition)?, &scope)?;
     let mut columns = Vec::new();
     condition.columns(&mut columns);
     columns.sort_unstable();
@@ -476,7 +483,7 @@ fn checked_columns(table: &TableInfo, oid: u32, seen: &Seen<'_>) -> SqlResult<Op
     Ok(Some(columns))
 }
 
-fn indexes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     for row in &mut rows {
         let Datum::Oid(oid) = row[0] else { continue };
@@ -502,7 +509,7 @@ fn indexes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datu
 }
 
 /// Computes `pg_inherits`, including the indexes of partitions as children of their parent indexes.
-fn inheritance(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn inheritance(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     for of in seen.view.relations() {
         if let (Relation::Index(index), Some(parent)) = (of, seen.view.parent_of(of.oid())) {
@@ -517,7 +524,7 @@ fn inheritance(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<
 }
 
 /// Computes `pg_partitioned_table`, including each table's default partition.
-fn divisions(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn partitioned_tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     for row in &mut rows {
         let Datum::Oid(oid) = row[0] else { continue };
@@ -537,7 +544,10 @@ const CASTS: u32 = 2605;
 const OPERATORS: u32 = 2617;
 const RULES: u32 = 2618;
 
-fn commented(relation: &SystemRelation, ((class, object, part), text): (&Place, &Arc<str>)) -> Vec<Datum> {
+fn commented(
+    relation: &SystemRelation,
+    ((class, object, part), text): (&ObjectKey, &Arc<str>),
+) -> Vec<Datum> {
     // For an extension, the stored `objsubid` holds its schema.
     let part = if *class == PG_EXTENSION { &0 } else { part };
     relation.row(&[
@@ -548,37 +558,39 @@ fn commented(relation: &SystemRelation, ((class, object, part), text): (&Place, 
     ])
 }
 
-fn comments(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn comments(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let table_of = |oid: u32| match seen.view.routine(oid).map(|routine| routine.kind()) {
         Some("o") => OPERATORS,
         Some("c") => CASTS,
         Some("r") => RULES,
         _ => ROUTINES,
     };
-    let row = |((class, oid, part), text): (&Place, &Arc<str>)| {
+    let row = |((class, oid, part), text): (&ObjectKey, &Arc<str>)| {
         let class = if *class == ROUTINES { table_of(*oid) } else { *class };
         commented(relation, (&(class, *oid, *part), text))
     };
     // Extended statistics are stored in this table but are not comments.
     let is_own = |class: u32| !is_shared(class) && class != PG_STATISTIC_EXT;
-    let own =
-        seen.view.comments().filter(|(place, _)| is_own(place.0) && !is_kept(**place) && !is_state(**place));
+    let own = seen.view.comments().filter(|(place, _)| {
+        is_own(place.0) && !is_stored_definition(**place) && !is_enabled_state_entry(**place)
+    });
     let mut rows: Vec<Vec<Datum>> = own.map(row).collect();
-    let public: (Place, Arc<str>) = (Commented::Schema(PUBLIC).place(), "standard public schema".into());
+    let public: (ObjectKey, Arc<str>) =
+        (ObjectAddress::Schema(PUBLIC).object_key(), "standard public schema".into());
     if seen.view.namespace_name(PUBLIC).is_some() && seen.view.comment(public.0).is_none() {
         rows.push(row((&public.0, &public.1)));
     }
-    rows.push(row((&(PG_EXTENSION, PLPGSQL.oid, 0), &PLPGSQL.about.into())));
+    rows.push(row((&(PG_EXTENSION, PLPGSQL.oid, 0), &PLPGSQL.description.into())));
     Ok(rows)
 }
 
-fn namespaces(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn namespaces(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |(name, oid): (&str, u32)| {
         relation.row(&[
             ("oid", Datum::Oid(oid)),
             ("nspname", Datum::text(name)),
-            ("nspowner", Datum::Oid(seen.view.owner_of(Commented::Schema(oid)))),
-            ("nspacl", seen.acl(Commented::Schema(oid))),
+            ("nspowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Schema(oid)))),
+            ("nspacl", seen.acl(ObjectAddress::Schema(oid))),
         ])
     };
     Ok(seen.view.namespaces().map(row).collect())

@@ -1,11 +1,11 @@
 //! The `pg_stat_replication` and `pg_stat_wal_receiver` views, which show replicas and their lag.
 
 use sextant_catalog::replication::{FollowerState, ReceiverState};
-use sextant_catalog::rows::OWNER;
+use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_redo::Lsn;
 use sextant_values::{Datum, Formatting, SqlResult, SqlType, decode_text, now_micros, unix_to_pg_micros};
 
-use super::{Definition, Seen, SystemRelation};
+use super::{Definition, SystemRelation, SystemScanContext};
 
 pub(super) const ALL: &[Definition] = &[
     (
@@ -32,7 +32,7 @@ fn lsn(lsn: Lsn) -> Datum {
 }
 
 /// Computes `pg_stat_replication`. Replicas are always asynchronous, because the storage nodes make the log durable.
-fn followers(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn followers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let Some(others) = seen.cx.db()?.replication() else { return Ok(Vec::new()) };
     let (now, end) = (now_micros(), others.end());
     let row = |(number, follower): (i32, FollowerState)| {
@@ -44,7 +44,7 @@ fn followers(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Da
         let address = follower.peer.ip().to_canonical().to_string();
         Ok(relation.row(&[
             ("pid", Datum::Int4(number)),
-            ("usesysid", Datum::Oid(OWNER)),
+            ("usesysid", Datum::Oid(BOOTSTRAP_OWNER)),
             ("usename", Datum::text(seen.cx.ctx.session().user.as_str())),
             ("application_name", Datum::text(follower.instance)),
             ("client_addr", decode_text(&address, SqlType::INET, &Formatting::default())?),
@@ -67,7 +67,7 @@ fn followers(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Da
     (1..).zip(others.followers()).map(row).collect()
 }
 
-fn receiver(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn receiver(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let state = seen.cx.db()?.replication().and_then(|others| others.receiver());
     let row = |ReceiverState { from, applied, visible, said_at }: ReceiverState| {
         let (host, port) = from.rsplit_once(':').unwrap_or((from.as_str(), ""));

@@ -3,7 +3,7 @@
 use sextant_catalog::RoleInfo;
 use sextant_values::{Array, Datum, SqlResult, SqlType};
 
-use super::{Definition, Seen, SystemRelation};
+use super::{Definition, SystemRelation, SystemScanContext};
 
 pub(super) const ALL: &[Definition] = &[
     (
@@ -29,7 +29,7 @@ pub(super) const ALL: &[Definition] = &[
     }),
 ];
 
-fn roles(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn roles(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |role: &std::sync::Arc<RoleInfo>| {
         let mut columns = role.columns();
         // This session may know the bootstrap superuser under another name.

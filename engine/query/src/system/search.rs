@@ -1,7 +1,7 @@
 //! The text search catalogs: configurations, dictionaries, parsers and templates.
 
 use sextant_catalog::PG_CATALOG;
-use sextant_catalog::rows::OWNER;
+use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_values::Datum;
 use sextant_values::textsearch::{Configuration, Kind};
 
@@ -22,7 +22,7 @@ pub(super) const ALL: &[Definition] = &[
                     ("oid", Datum::Oid(of.oid)),
                     ("cfgname", Datum::text(of.name)),
                     ("cfgnamespace", Datum::Oid(PG_CATALOG)),
-                    ("cfgowner", Datum::Oid(OWNER)),
+                    ("cfgowner", Datum::Oid(BOOTSTRAP_OWNER)),
                     ("cfgparser", Datum::Oid(PARSER)),
                 ])
             };
@@ -57,7 +57,7 @@ pub(super) const ALL: &[Definition] = &[
                     ("oid", Datum::Oid(of.dictionary())),
                     ("dictname", Datum::text(name)),
                     ("dictnamespace", Datum::Oid(PG_CATALOG)),
-                    ("dictowner", Datum::Oid(OWNER)),
+                    ("dictowner", Datum::Oid(BOOTSTRAP_OWNER)),
                     ("dicttemplate", Datum::Oid(template)),
                     ("dictinitoption", options),
                 ])

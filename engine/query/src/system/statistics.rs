@@ -1,10 +1,12 @@
 //! PostgreSQL's statistics views, with a row for every table, index and database. Counters that Sextant does not track, or exposes
 //! only as metrics, are NULL.
 
-use sextant_catalog::{Commented, PG_CATALOG, PG_STATISTIC_EXT, Relation, Rights, Statistics};
+use sextant_catalog::{
+    ExtendedStatistics, ObjectAddress, PG_CATALOG, PG_STATISTIC_EXT, PrivilegeSet, Relation,
+};
 use sextant_values::{Array, Datum, Formatting, SqlResult, SqlType, decode_text, text_of};
 
-use super::{Definition, Seen, SystemRelation};
+use super::{Definition, SystemRelation, SystemScanContext};
 
 const TABLES: &str = "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, idx_scan int8, \
                       idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, n_tup_hot_upd int8, \
@@ -71,7 +73,7 @@ pub(super) const ALL: &[Definition] = &[
             let sessions = seen.cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
             let row = |(oid, name): (u32, &str)| {
                 let there = sessions.iter().filter(|session| session.database == name).count();
-                known(relation, vec![Datum::Oid(oid), Datum::text(name), Datum::Int4(there as i32)])
+                null_padded_row(relation, vec![Datum::Oid(oid), Datum::text(name), Datum::Int4(there as i32)])
             };
             let all = seen.view.databases().map(|database| (database.oid, database.name.as_str()));
             let only = (seen.view.own_database(), seen.cx.ctx.session().database.as_str());
@@ -104,8 +106,8 @@ pub(super) const ALL: &[Definition] = &[
 ];
 
 /// Computes `pg_statistic_ext`, which lists the objects of CREATE STATISTICS.
-fn extended(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let row = |of: Statistics| {
+fn extended(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |of: ExtendedStatistics| {
         let keys = of.columns.iter().map(i16::to_string).collect::<Vec<_>>().join(" ");
         let keys = decode_text(&keys, SqlType::INT2VECTOR, &Formatting::default())?;
         let kinds = of.kinds.chars().map(|kind| Datum::text(kind.to_string())).collect();
@@ -115,7 +117,7 @@ fn extended(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Dat
             ("stxrelid", Datum::Oid(of.table.oid)),
             ("stxname", Datum::text(of.name.as_str())),
             ("stxnamespace", Datum::Oid(of.namespace)),
-            ("stxowner", Datum::Oid(seen.view.owner_of(Commented::Relation(of.table.oid, 0)))),
+            ("stxowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Relation(of.table.oid, 0)))),
             ("stxstattarget", Datum::Int4(-1)),
             ("stxkeys", keys),
             ("stxkind", Datum::array(Array::of(SqlType::CHAR, kinds))),
@@ -126,35 +128,35 @@ fn extended(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Dat
 }
 
 /// Returns a single row of NULLs.
-fn uncounted(relation: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    Ok(vec![known(relation, Vec::new())])
+fn uncounted(relation: &SystemRelation, _: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    Ok(vec![null_padded_row(relation, Vec::new())])
 }
 
 /// Returns no rows. System relations are computed when they are read, so they have no statistics.
-fn of_the_system(_: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn of_the_system(_: &SystemRelation, _: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     Ok(Vec::new())
 }
 
 /// Builds a row from its leading `values`, and fills the remaining columns with NULL.
-pub(super) fn known(relation: &SystemRelation, values: Vec<Datum>) -> Vec<Datum> {
+pub(super) fn null_padded_row(relation: &SystemRelation, values: Vec<Datum>) -> Vec<Datum> {
     values.into_iter().chain(std::iter::repeat(Datum::Null)).take(relation.columns.len()).collect()
 }
 
 /// Computes `pg_stats`: the ANALYZE statistics of the columns that the role may read.
-fn columns(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn columns(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let tables = seen.view.relations().filter_map(|of| match of {
         Relation::Table(table) => Some((table, table.analyzed()?)),
         _ => None,
     });
     let role = seen.cx.ctx.role();
     let may_read = |table: u32, column: usize| {
-        [0, column as i32 + 1]
-            .into_iter()
-            .any(|part| seen.view.rights(role, Commented::Relation(table, part)).has(Rights::SELECT))
+        [0, column as i32 + 1].into_iter().any(|part| {
+            seen.view.privileges_on(role, ObjectAddress::Relation(table, part)).has(PrivilegeSet::SELECT)
+        })
     };
     let mut rows = Vec::new();
     for (table, known) in tables.filter(|(table, _)| {
-        !table.security.enabled || seen.view.owns(role, Commented::Relation(table.oid, 0))
+        !table.security.enabled || seen.view.owns(role, ObjectAddress::Relation(table.oid, 0))
     }) {
         for of in known
             .columns
@@ -187,17 +189,17 @@ fn columns(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datu
                 list(of.histogram.iter().collect()),
                 Datum::Float4(of.correlation as f32),
             ];
-            rows.push(self::known(relation, values.into()));
+            rows.push(self::null_padded_row(relation, values.into()));
         }
     }
     Ok(rows)
 }
 
-fn tables(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |of: &Relation| match of {
         Relation::Table(table) if table.namespace != PG_CATALOG => {
             let (schema, name) = (Datum::text(table.schema.as_str()), Datum::text(table.name.as_str()));
-            let mut row = known(relation, vec![Datum::Oid(table.oid), schema, name]);
+            let mut row = null_padded_row(relation, vec![Datum::Oid(table.oid), schema, name]);
             let mut put = |column: &str, value: Datum| {
                 if let Some(n) = relation.columns.iter().position(|(name, _)| *name == column) {
                     row[n] = value;
@@ -217,23 +219,23 @@ fn tables(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum
     Ok(seen.view.relations().filter_map(row).collect())
 }
 
-fn indexes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |of: &Relation| {
         let Relation::Index(index) = of else { return None };
         let table = seen.view.table(index.table).filter(|table| table.namespace != PG_CATALOG)?;
         let name = |name: &str| Datum::text(name);
         let names = [name(&table.schema), name(&table.name), name(&index.name)];
         let oids = [Datum::Oid(table.oid), Datum::Oid(index.oid)];
-        Some(known(relation, oids.into_iter().chain(names).collect()))
+        Some(null_padded_row(relation, oids.into_iter().chain(names).collect()))
     };
     Ok(seen.view.relations().filter_map(row).collect())
 }
 
-fn sequences(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn sequences(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |of: &Relation| {
         let (namespace, name) = of.name();
         let schema = seen.view.namespace_name(namespace).filter(|_| matches!(of, Relation::Sequence(_)))?;
-        Some(known(relation, vec![Datum::Oid(of.oid()), Datum::text(schema), Datum::text(name)]))
+        Some(null_padded_row(relation, vec![Datum::Oid(of.oid()), Datum::text(schema), Datum::text(name)]))
     };
     Ok(seen.view.relations().filter_map(row).collect())
 }

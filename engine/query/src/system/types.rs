@@ -1,14 +1,14 @@
 //! The catalogs of types, enum labels, ranges, operator classes and collations.
 
 use sextant_catalog::stored_expr::to_stored;
-use sextant_catalog::{AccessMethod, Commented, PG_CATALOG, Relation, is_name, rows};
+use sextant_catalog::{AccessMethod, ObjectAddress, PG_CATALOG, Relation, is_name_type, rows};
 use sextant_values::collation::{C_COLLATION, DEFAULT_COLLATION, ICU_VERSION, known};
 use sextant_values::inverted::InvertedClass;
 use sextant_values::types::{ARRAY_OF, ROW_OF};
 use sextant_values::{Datum, SqlResult, SqlType, TypeClass, oids};
 
 use super::procedures::Direction;
-use super::{Definition, Seen, SystemRelation, char, procedures};
+use super::{Definition, SystemRelation, SystemScanContext, char, procedures};
 
 pub(super) const ALL: &[Definition] = &[
     (
@@ -47,7 +47,7 @@ pub(super) const ALL: &[Definition] = &[
 ];
 
 /// The `pg_type` fields that differ between kinds of types.
-struct Shown {
+struct TypeDescription {
     ty: SqlType,
     name: String,
     namespace: u32,
@@ -56,12 +56,12 @@ struct Shown {
     array: u32,
 }
 
-fn types(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = Vec::new();
-    let mut show = |shown: &Shown, more: &[(&'static str, Datum)]| {
+    let mut show = |shown: &TypeDescription, more: &[(&'static str, Datum)]| {
         let mut set = described(shown);
         set.extend(more.iter().cloned());
-        let on = Commented::Type(shown.ty.oid);
+        let on = ObjectAddress::Type(shown.ty.oid);
         set.extend([("typowner", Datum::Oid(seen.view.owner_of(on))), ("typacl", seen.acl(on))]);
         set.reverse();
         rows.push(relation.row(&set));
@@ -69,13 +69,14 @@ fn types(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>
     for (ty, name) in SqlType::all() {
         let kind = if ty.class() == TypeClass::Pseudo || ty.oid == oids::UNKNOWN { "p" } else { "b" };
         let array = ty.array().map_or(0, |array| array.oid);
-        show(&Shown { ty, name: name.to_owned(), namespace: PG_CATALOG, kind, array }, &[]);
+        show(&TypeDescription { ty, name: name.to_owned(), namespace: PG_CATALOG, kind, array }, &[]);
     }
     for info in seen.view.types() {
         let ty = SqlType::of(info.oid);
         let array = SqlType::of(info.oid + ARRAY_OF);
         let name = |prefix: &str| format!("{prefix}{}", info.name);
-        let own = |ty, name, kind, array| Shown { ty, name, namespace: info.namespace, kind, array };
+        let own =
+            |ty, name, kind, array| TypeDescription { ty, name, namespace: info.namespace, kind, array };
         match info.domain() {
             None if info.enum_type().is_none() => {
                 show(&own(ty, name(""), "c", array.oid), &[("typrelid", Datum::Oid(info.oid))]);
@@ -93,8 +94,8 @@ fn types(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>
                         ("typtypmod", Datum::Int4(if domain.below.is_some() { -1 } else { base.typmod })),
                         ("typnotnull", Datum::Bool(domain.not_null)),
                         ("typcollation", collation_of(base)),
-                        ("typoutput", Datum::Oid(procedures::of_type(base, "b", Direction::Out))),
-                        ("typsend", Datum::Oid(procedures::of_type(base, "b", Direction::Send))),
+                        ("typoutput", Datum::Oid(procedures::io_function_oid(base, "b", Direction::Out))),
+                        ("typsend", Datum::Oid(procedures::io_function_oid(base, "b", Direction::Send))),
                         ("typstorage", char(rows::storage(base))),
                         (
                             "typdefaultbin",
@@ -118,16 +119,16 @@ fn types(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>
         }
         let row = SqlType::of(of.oid() + ROW_OF);
         let array = row.array().map_or(0, |array| array.oid);
-        let own = |ty, name, kind, array| Shown { ty, name, namespace, kind, array };
+        let own = |ty, name, kind, array| TypeDescription { ty, name, namespace, kind, array };
         show(&own(row, name.to_owned(), "c", array), &[("typrelid", Datum::Oid(of.oid()))]);
         show(&own(SqlType::of(array), format!("_{name}"), "b", 0), &[]);
     }
     Ok(rows)
 }
 
-fn described(shown: &Shown) -> Vec<(&'static str, Datum)> {
+fn described(shown: &TypeDescription) -> Vec<(&'static str, Datum)> {
     let ty = shown.ty;
-    let io = |direction| Datum::Oid(procedures::of_type(ty, shown.kind, direction));
+    let io = |direction| Datum::Oid(procedures::io_function_oid(ty, shown.kind, direction));
     let align = match ty.len() {
         1 | 64 => "c",
         2 => "s",
@@ -158,7 +159,7 @@ fn described(shown: &Shown) -> Vec<(&'static str, Datum)> {
     ]
 }
 
-fn labels(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn labels(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let of_types = seen.view.types().filter(|info| info.domain().is_none());
     let all = of_types.filter_map(|info| info.enum_type().map(|of| (info.oid, of)));
     let row = |oid: u32, label: &sextant_values::EnumLabel| {
@@ -210,7 +211,7 @@ pub(super) fn inverted_class(class: InvertedClass) -> u32 {
     FIRST + INVERTED.iter().position(|(known, _)| *known == class).unwrap_or(0) as u32
 }
 
-fn operator_classes(relation: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn operator_classes(relation: &SystemRelation, _: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let has_own = |ty: &SqlType| ty.is_comparable() && operator_class(*ty) == operator_class(ty.plain());
     let named = SqlType::all().filter(|(ty, _)| !ty.is_array() && has_own(ty));
     let row = |(ty, name): (SqlType, &str)| {
@@ -220,7 +221,7 @@ fn operator_classes(relation: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Ve
             ("opcmethod", Datum::Oid(403)),
             ("opcname", Datum::text(format!("{stem}_ops"))),
             ("opcnamespace", Datum::Oid(PG_CATALOG)),
-            ("opcowner", Datum::Oid(rows::OWNER)),
+            ("opcowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("opcfamily", Datum::Oid(operator_class(ty))),
             ("opcintype", Datum::Oid(ty.oid)),
             ("opcdefault", Datum::Bool(true)),
@@ -232,7 +233,7 @@ fn operator_classes(relation: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Ve
             ("opcmethod", Datum::Oid(AccessMethod::Gin.oid())),
             ("opcname", Datum::text(class.name())),
             ("opcnamespace", Datum::Oid(PG_CATALOG)),
-            ("opcowner", Datum::Oid(rows::OWNER)),
+            ("opcowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("opcfamily", Datum::Oid(inverted_class(*class))),
             ("opcintype", Datum::Oid(ty.oid)),
             ("opcdefault", Datum::Bool(*class != InvertedClass::Paths)),
@@ -242,7 +243,7 @@ fn operator_classes(relation: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Ve
     Ok(ordered.chain(inverted).collect())
 }
 
-fn collations(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn collations(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |(oid, namespace, name): (u32, u32, &str), locale: Option<&str>, deterministic: bool| {
         let text = |text: Option<&str>| text.map_or(Datum::Null, Datum::text);
         let is_default = oid == DEFAULT_COLLATION;
@@ -257,7 +258,7 @@ fn collations(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
             ("oid", Datum::Oid(oid)),
             ("collname", Datum::text(name)),
             ("collnamespace", Datum::Oid(namespace)),
-            ("collowner", Datum::Oid(seen.view.owner_of(Commented::Collation(oid)))),
+            ("collowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Collation(oid)))),
             ("collprovider", char(provider)),
             ("collisdeterministic", Datum::Bool(deterministic)),
             ("collencoding", Datum::Int4(if matches!(oid, 952 | 953) { 6 } else { -1 })),
@@ -290,7 +291,7 @@ fn collations(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
 pub(super) fn collation_of(ty: SqlType) -> Datum {
     let oid = match ty.collation.oid {
         _ if !ty.is_collatable() => 0,
-        0 if is_name(ty) => C_COLLATION,
+        0 if is_name_type(ty) => C_COLLATION,
         0 => DEFAULT_COLLATION,
         oid => oid,
     };
@@ -298,7 +299,7 @@ pub(super) fn collation_of(ty: SqlType) -> Datum {
 }
 
 /// Computes `pg_range`: each range type with its subtype and multirange type.
-fn ranges(relation: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+fn ranges(relation: &SystemRelation, _: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let types = [
         (3904, 23, 4451),
         (3906, 1700, 4532),

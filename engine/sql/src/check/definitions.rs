@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    Body, CatalogView, Definition, FIRST_USER_OID, Names, Relation, RoutineInfo, TableInfo, TypeInfo, quoted,
-    signature, stored_expr,
+    CatalogSnapshot, Definition, FIRST_USER_OID, NameResolver, Relation, RoutineBody, RoutineInfo, TableInfo,
+    TypeInfo, quoted, signature, stored_expr,
 };
 use sextant_executor::Cx;
 use sextant_query::bind::{Binder, rule_variables};
@@ -18,7 +18,7 @@ use crate::ddl::check_sql_body;
 struct Checker<'a> {
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
-    view: Arc<CatalogView>,
+    view: Arc<CatalogSnapshot>,
     checked: i64,
     findings: Vec<Finding>,
 }
@@ -33,14 +33,14 @@ pub(super) async fn check(cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
         problem: format!("cannot be loaded: {}. {}", broken.cause, broken.effect),
         repair: broken.repair,
     });
-    let ctx = cx.ctx.seeing(view.clone());
+    let ctx = cx.ctx.with_catalog(view.clone());
     let mut checker =
         Checker { db: cx.db, ctx: &ctx, view: view.clone(), checked: 0, findings: findings.collect() };
     let mut relations: Vec<&Relation> = view.relations().filter(|one| one.oid() >= FIRST_USER_OID).collect();
     relations.sort_by_key(|relation| relation.oid());
     for relation in relations {
         checker.relation(relation);
-        turn::give_way().await;
+        turn::yield_if_due().await;
     }
     let mut types: Vec<&Arc<TypeInfo>> = view.types().collect();
     types.sort_by_key(|info| info.oid);
@@ -50,11 +50,11 @@ pub(super) async fn check(cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
     for routine in routines {
         // A body that is a string is resolved at each call, as in PostgreSQL, so it may name what does not exist yet.
         let body = match routine.body {
-            Body::Statements(..) => Box::pin(check_sql_body(cx.db, &ctx, cx.txn, routine)).await,
+            RoutineBody::Statements(..) => Box::pin(check_sql_body(cx.db, &ctx, cx.txn, routine)).await,
             _ => Ok(()),
         };
         checker.routine(routine, body);
-        turn::give_way().await;
+        turn::yield_if_due().await;
     }
     Ok(vec![Datum::Int8(checker.checked), as_json(checker.findings)])
 }
@@ -131,13 +131,14 @@ impl Checker<'_> {
         }
         for key in &table.foreign_keys {
             let (object, repair) = constraint(&key.name);
-            self.bind(object, repair, |mut binder| binder.link(table.clone(), key));
+            self.bind(object, repair, |mut binder| binder.bind_foreign_key(table.clone(), key));
         }
         let view = self.view.clone();
         // Release 0.2.0 marked an index as valid although ON ONLY had left the partitions without it.
         let partitions = view.parts_of(table.oid);
         for index in table.indexes.iter().filter(|index| index.valid) {
-            let Some(partition) = partitions.iter().find(|one| one.index_for(table, index).is_none()) else {
+            let Some(partition) = partitions.iter().find(|one| one.matching_index(table, index).is_none())
+            else {
                 continue;
             };
             let index_name = view.qualified_name((table.namespace, &index.name));
@@ -209,11 +210,11 @@ impl Checker<'_> {
                 }
                 let mut actions = rule.actions.iter();
                 actions.try_for_each(|action| {
-                    binder()?.check_action(&stored_expr::statement(action)?, rule_variables(rule, &view))
+                    binder()?.check_rule_action(&stored_expr::statement(action)?, rule_variables(rule, &view))
                 })
             });
         }
-        let name = signature(&Names::new(Some(&view), &[]), routine);
+        let name = signature(&NameResolver::new(Some(&view), &[]), routine);
         let (object, repair) =
             (format!("{} {name}", routine.word()), format!("DROP {} {name};", routine.word().to_uppercase()));
         self.bind(object, repair, |mut binder| {

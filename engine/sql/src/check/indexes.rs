@@ -47,7 +47,7 @@ pub(super) async fn check(
             if let Some(other) = others.into_iter().find(|other| *other < row.id || !is_indexed) {
                 let problem = format!(
                     "{} The other row is {}.",
-                    describe(&relation::duplicate(table, index, row.values)),
+                    describe(&relation::unique_violation(table, index, row.values)),
                     ctid(other)
                 );
                 findings.push(of.bad_row("duplicate_key", row.id, problem));

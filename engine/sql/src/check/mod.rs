@@ -16,7 +16,7 @@ mod rows;
 
 use serde_json::{Value, json};
 use sextant_catalog::{CHECK_DEFINITIONS, CHECK_ROWS, RoutineInfo, RowBatch};
-use sextant_executor::{Cx, Returned, ReturnedRows};
+use sextant_executor::{Cx, ReturnedRows, ReturnedRowsBuilder};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 /// One problem that a check found.
@@ -57,7 +57,7 @@ pub(crate) async fn run(routine: &RoutineInfo, args: &[Datum], cx: &mut Cx<'_>) 
     };
     cx.txn.resume(calling_statement);
     let row = row?;
-    let (mut batch, mut result) = (RowBatch::new(row.len()), Returned::new(row.len()));
+    let (mut batch, mut result) = (RowBatch::new(row.len()), ReturnedRowsBuilder::new(row.len()));
     batch.push(row);
     result.add(batch, cx).await?;
     result.finish().await

@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogView, ColumnInfo, Commented, TableInfo, quoted, stored};
-use sextant_executor::{ApplyRules, Cx, check_not_null, check_row, is_there, key_to_ask};
+use sextant_catalog::{CatalogSnapshot, ColumnInfo, ObjectAddress, TableInfo, quoted, stored};
+use sextant_executor::{
+    Cx, EnforceConstraints, check_key_visible, check_not_null, check_row, referenced_key,
+};
 use sextant_query::SessionContext;
-use sextant_query::bind::{Binder, Link, Rules};
+use sextant_query::bind::{Binder, ForeignKeyLink, RowConstraints};
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::turn;
 use sextant_tables::txn::{Snapshot, TableLock};
@@ -18,9 +20,9 @@ use crate::routines::plain_cx;
 /// A table with everything that its rows must satisfy. Constraints that are NOT VALID, or cannot be bound, are left out.
 pub(super) struct CheckedTable {
     pub(super) table: Arc<TableInfo>,
-    view: Arc<CatalogView>,
-    rules: Rules,
-    foreign_keys: Vec<Arc<Link>>,
+    view: Arc<CatalogSnapshot>,
+    rules: RowConstraints,
+    foreign_keys: Vec<Arc<ForeignKeyLink>>,
 }
 
 /// The row that is being checked.
@@ -60,7 +62,7 @@ pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut Cx<'_>) -
                 }
                 Err(error) => return Err(error),
             }
-            turn::give_way_often().await;
+            turn::yield_if_due_amortized().await;
         }
     }
     Ok(vec![Datum::Int8(count), Datum::Null, as_json(findings)])
@@ -91,8 +93,8 @@ impl CheckedTable {
             let rules = binder.rules_to_verify(&table);
             let keys =
                 table.foreign_keys.iter().filter(|key| key.valid && view.require_referenced(key).is_ok());
-            let foreign_keys: Vec<Arc<Link>> =
-                keys.filter_map(|key| binder.link(table.clone(), key).ok()).collect();
+            let foreign_keys: Vec<Arc<ForeignKeyLink>> =
+                keys.filter_map(|key| binder.bind_foreign_key(table.clone(), key).ok()).collect();
             let parents = foreign_keys.iter().map(|link| link.parent.oid);
             let used = [oid].into_iter().chain(parents).chain(binder.tables.iter().map(|(oid, _)| *oid));
             let locks: Vec<(u32, TableLock)> = used.map(|oid| (oid, TableLock::AccessShare)).collect();
@@ -112,11 +114,11 @@ impl CheckedTable {
 
     /// Returns a session context that runs as the table's owner and cannot switch back to the caller's role.
     fn as_owner(&self, ctx: &SessionContext) -> SqlResult<SessionContext> {
-        let mut owner = ctx.deeper()?;
+        let mut owner = ctx.in_nested_call()?;
         owner.let_end(false);
         owner.set_view(self.view.clone());
         owner.change(|session| {
-            session.role = self.view.owner_of(Commented::Relation(self.table.oid, 0));
+            session.role = self.view.owner_of(ObjectAddress::Relation(self.table.oid, 0));
             session.lends_rights = true;
         });
         Ok(owner)
@@ -159,8 +161,8 @@ impl CheckedTable {
                 .push(("check_violation", check_row(table, std::slice::from_ref(check), values, cx).await));
         }
         for link in &self.foreign_keys {
-            let outcome = match key_to_ask(link, values) {
-                Ok(Some(key)) => is_there(link, &key, cx.snapshot).await,
+            let outcome = match referenced_key(link, values) {
+                Ok(Some(key)) => check_key_visible(link, &key, cx.snapshot).await,
                 other => other.map(drop),
             };
             outcomes.push(("foreign_key_violation", outcome));
@@ -213,10 +215,10 @@ impl CheckedTable {
     /// Reports a row that lies outside the bound of its partition. Reports nothing if a bound is unreadable.
     async fn partition(&self, row: Row<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Finding>> {
         const KIND: &str = "wrong_partition";
-        let Some((root, ..)) = self.rules.top(|_| true) else { return Ok(None) };
-        let place = match self.rules.has_place(row.values) {
+        let Some((root, ..)) = self.rules.topmost_ancestor(|_| true) else { return Ok(None) };
+        let place = match self.rules.satisfies_partition_bounds(row.values) {
             Ok(true) => return Ok(None),
-            _ => self.rules.place(row.values, |_| true),
+            _ => self.rules.route_from_ancestor(row.values, |_| true),
         };
         let all = || self.table.live_columns().map(|(n, column)| shown(&row.values[n], column));
         let this = format!("row ({})", all().collect::<Vec<_>>().join(", "));

@@ -6,7 +6,7 @@ use sextant_values::{SqlError, sqlstate};
 use super::Ddl;
 
 /// Returns error 2BP01: `what` cannot be dropped. Each of `lines` describes one dependency.
-pub(super) fn others_depend(what: &str, lines: impl IntoIterator<Item = String>) -> SqlError {
+pub(super) fn dependent_objects_error(what: &str, lines: impl IntoIterator<Item = String>) -> SqlError {
     let message = format!("cannot drop {what} because other objects depend on it");
     SqlError::new(sqlstate::DEPENDENT_OBJECTS, message)
         .detail(lines.into_iter().collect::<Vec<_>>().join("\n"))
@@ -14,7 +14,7 @@ pub(super) fn others_depend(what: &str, lines: impl IntoIterator<Item = String>)
 }
 
 /// Extracts the object descriptions from a "drop cascades to" notice.
-pub(super) fn cascades(notice: Notice) -> Vec<String> {
+pub(super) fn cascaded_objects(notice: Notice) -> Vec<String> {
     let lines = notice.fields.detail.as_deref().unwrap_or(&notice.fields.message);
     lines.lines().filter_map(|line| line.strip_prefix("drop cascades to ")).map(str::to_owned).collect()
 }

@@ -2,23 +2,25 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::identifiers::shown;
-use sextant_catalog::stored_expr::names_collation;
+use sextant_catalog::identifiers::display_name;
+use sextant_catalog::stored_expr::references_collation;
 use sextant_catalog::{
-    CatalogView, CollationInfo, ColumnInfo, Commented, FIRST_USER_OID, Relation, TypeInfo, TypeKind,
-    is_by_bytes, of_library, undefined_collation,
+    CatalogSnapshot, CollationInfo, ColumnInfo, FIRST_USER_OID, ObjectAddress, Relation, TypeInfo, TypeKind,
+    icu_locale_for_libc, is_byte_order_locale, undefined_collation,
 };
-use sextant_parser::ast::{At, CreateCollation, DefinitionOption, Drop, ObjectName, ObjectReference};
+use sextant_parser::ast::{
+    CreateCollation, DefinitionOption, Drop, ObjectName, ObjectReference, SourcePosition,
+};
 use sextant_query::Notice;
 use sextant_query::bind::{find_collation, position};
-use sextant_query::parse::boolean;
+use sextant_query::parse::boolean_option;
 use sextant_tables::txn::TableLock;
 use sextant_values::collation::{DEFAULT_COLLATION, ICU_VERSION, known};
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, TextOrder, sqlstate};
 
 use super::Ddl;
-use super::cascade::others_depend;
-use super::types::drop::{Need, of_tables};
+use super::cascade::dependent_objects_error;
+use super::types::drop::{TableDependent, table_dependents};
 
 /// The parsed options of CREATE COLLATION.
 #[derive(Default)]
@@ -53,7 +55,7 @@ impl<'a> Options<'a> {
                 "provider" => options.provider = text,
                 "version" => options.version = text,
                 "deterministic" => {
-                    let value = boolean(option.value.as_ref());
+                    let value = boolean_option(option.value.as_ref());
                     let wrong = || placed(SqlError::syntax("deterministic requires a Boolean value"));
                     options.deterministic = Some(value.ok_or_else(wrong)?);
                 }
@@ -83,7 +85,7 @@ impl<'a> Options<'a> {
                     let message = "nondeterministic collations not supported with this provider";
                     return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
                 }
-                if is_by_bytes(collate) {
+                if is_byte_order_locale(collate) {
                     return Ok(None);
                 }
                 // Known libc locale names are mapped to ICU locales, so both providers sort identically.
@@ -93,7 +95,7 @@ impl<'a> Options<'a> {
                         "The operating system could not find any locale data for the locale name \"{collate}\"."
                     ))
                 };
-                of_library(collate).map(|locale| Some(locale.to_owned())).ok_or_else(unknown)
+                icu_locale_for_libc(collate).map(|locale| Some(locale.to_owned())).ok_or_else(unknown)
             }
             _ => {
                 let name = self.provider.unwrap_or_default();
@@ -105,7 +107,7 @@ impl<'a> Options<'a> {
 
 impl Ddl<'_> {
     pub(super) async fn create_collation(&mut self, create: &CreateCollation) -> SqlResult<()> {
-        let (namespace, name) = self.place(&create.name)?;
+        let (namespace, name) = self.creation_namespace(&create.name)?;
         let (locale, deterministic, version) = match &create.from {
             Some(from) => self.copied_collation(from)?,
             None => {
@@ -141,7 +143,7 @@ impl Ddl<'_> {
             return Ok((known.locale.map(str::to_owned), true, None));
         }
         let made = view.collations().find(|made| made.oid == found.oid);
-        let made = made.ok_or_else(|| undefined_collation(&shown(from)))?;
+        let made = made.ok_or_else(|| undefined_collation(&display_name(from)))?;
         Ok((made.locale, made.deterministic, made.version))
     }
 
@@ -153,19 +155,19 @@ impl Ddl<'_> {
             Err(error) if error.sqlstate == sqlstate::UNDEFINED_OBJECT => return Ok(None),
             Err(error) => return Err(error),
         };
-        self.must_own(Commented::Collation(found.oid))?;
+        self.must_own(ObjectAddress::Collation(found.oid))?;
         if found.oid < FIRST_USER_OID {
             let message = format!(
                 "cannot change collation {} because it is required by the database system",
-                shown(name)
+                display_name(name)
             );
             return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message));
         }
         Ok(view.collations().find(|made| made.oid == found.oid))
     }
 
-    fn collation_there(&mut self, name: &ObjectName) -> SqlResult<CollationInfo> {
-        self.own_collation(name)?.ok_or_else(|| undefined_collation(&shown(name)))
+    fn require_collation(&mut self, name: &ObjectName) -> SqlResult<CollationInfo> {
+        self.own_collation(name)?.ok_or_else(|| undefined_collation(&display_name(name)))
     }
 
     /// Executes ALTER COLLATION ... RENAME and SET SCHEMA.
@@ -175,7 +177,7 @@ impl Ddl<'_> {
         schema: Option<&str>,
         to: Option<&str>,
     ) -> SqlResult<()> {
-        let old = self.collation_there(name)?;
+        let old = self.require_collation(name)?;
         let view = self.view();
         let namespace = match schema {
             Some(schema) => {
@@ -195,7 +197,7 @@ impl Ddl<'_> {
 
     /// Executes ALTER COLLATION ... REFRESH VERSION.
     pub(super) async fn refresh_collation(&mut self, name: &ObjectName) -> SqlResult<()> {
-        let old = self.collation_there(name)?;
+        let old = self.require_collation(name)?;
         match &old.version {
             Some(version) if version != ICU_VERSION => {
                 let message = format!("changing version from {version} to {ICU_VERSION}");
@@ -215,7 +217,7 @@ impl Ddl<'_> {
             let ObjectReference::Name(name) = object else { continue };
             match self.own_collation(name)? {
                 Some(collation) => self.drop_collation(&collation, drop.cascade).await?,
-                None => self.skip_or(undefined_collation(&shown(name)), drop.if_exists)?,
+                None => self.skip_or_fail(undefined_collation(&display_name(name)), drop.if_exists)?,
             }
         }
         Ok("DROP COLLATION")
@@ -227,8 +229,8 @@ impl Ddl<'_> {
         self.lock_oid(made.oid, TableLock::AccessExclusive).await?;
         let view = self.view();
         let what = format!("collation {}", made.name);
-        let types = types_of(&view, made.oid);
-        let needs = needs(&view, made.oid);
+        let types = types_using_collation(&view, made.oid);
+        let needs = collation_dependents(&view, made.oid);
         let of_types =
             types.iter().map(|info| format!("type {}", TypeInfo::spelled(&info.schema, &info.name)));
         let depend: Vec<String> =
@@ -236,13 +238,13 @@ impl Ddl<'_> {
         if !depend.is_empty() {
             if !cascade {
                 let lines = depend.iter().map(|one| format!("{one} depends on {what}"));
-                return Err(others_depend(&what, lines));
+                return Err(dependent_objects_error(&what, lines));
             }
             self.note_cascade(&depend);
         }
-        self.release_views(made.oid, None, &what, &[], cascade).await?;
+        self.drop_dependent_views(made.oid, None, &what, &[], cascade).await?;
         for (table, need) in needs {
-            self.release_need(table.oid, &need).await?;
+            self.drop_table_dependent(table.oid, &need).await?;
         }
         for info in types {
             // An earlier cascade may already have dropped this type.
@@ -271,7 +273,7 @@ impl Ddl<'_> {
     }
 
     /// Locks a collation that a new object will use, so that it cannot be dropped. Fails with 42704 if it no longer exists.
-    pub(super) async fn hold_collation(&mut self, ty: SqlType) -> SqlResult<()> {
+    pub(super) async fn lock_collation(&mut self, ty: SqlType) -> SqlResult<()> {
         let oid = ty.collation.oid;
         if oid < FIRST_USER_OID || ty.collation == Collation::INDETERMINATE {
             return Ok(());
@@ -295,22 +297,23 @@ pub(super) fn refuse_indeterminate(name: &str, ty: SqlType) -> SqlResult<()> {
 }
 
 /// Encodes a collation OID as an object name, for code that expects a name.
-pub(super) fn by_oid(oid: u32) -> ObjectName {
-    ObjectName { parts: vec!["pg_collation".to_owned(), oid.to_string()], at: At(0) }
+pub(super) fn collation_name_from_oid(oid: u32) -> ObjectName {
+    ObjectName { parts: vec!["pg_collation".to_owned(), oid.to_string()], at: SourcePosition(0) }
 }
 
 /// Returns the collation that an operator class implies: the `*_pattern_ops` classes compare bytewise.
-pub(super) fn of_class(class: Option<&ObjectName>) -> Option<Collation> {
+pub(super) fn operator_class_collation(class: Option<&ObjectName>) -> Option<Collation> {
     let is_of_patterns = class.is_some_and(|class| class.name().ends_with("_pattern_ops"));
     is_of_patterns.then_some(Collation { order: TextOrder::BYTES, ..Collation::C })
 }
 
 /// Returns the user-defined types that use a collation, newest first.
-fn types_of(view: &CatalogView, oid: u32) -> Vec<Arc<TypeInfo>> {
+fn types_using_collation(view: &CatalogSnapshot, oid: u32) -> Vec<Arc<TypeInfo>> {
     let has = |column: &ColumnInfo| column.ty.collation.oid == oid;
     let uses = |info: &&Arc<TypeInfo>| match &info.kind {
         TypeKind::Domain(domain) => {
-            domain.base.collation.oid == oid || domain.texts().any(|text| names_collation(text, oid))
+            domain.base.collation.oid == oid
+                || domain.expression_texts().any(|text| references_collation(text, oid))
         }
         TypeKind::Composite(fields) => fields.iter().any(has),
         TypeKind::Enum(_) => false,
@@ -321,17 +324,20 @@ fn types_of(view: &CatalogView, oid: u32) -> Vec<Arc<TypeInfo>> {
 }
 
 /// Returns the parts of tables that depend on a collation, except columns that get the collation from their domain.
-fn needs(view: &CatalogView, oid: u32) -> Vec<(Arc<sextant_catalog::TableInfo>, Need)> {
+fn collation_dependents(
+    view: &CatalogSnapshot,
+    oid: u32,
+) -> Vec<(Arc<sextant_catalog::TableInfo>, TableDependent)> {
     let of_type =
         |column: &ColumnInfo| column.domain().is_some_and(|domain| domain.base.collation.oid == oid);
     let has = |column: &ColumnInfo| column.ty.collation.oid == oid && !of_type(column);
-    let mut found = of_tables(view, &|text| names_collation(text, oid), &has);
+    let mut found = table_dependents(view, &|text| references_collation(text, oid), &has);
     for relation in view.relations() {
         if let Relation::Table(table) = relation {
             let own = table.indexes.iter().filter(|index| {
                 index.columns.iter().any(|part| part.recollated && part.ty.collation.oid == oid)
             });
-            found.extend(own.map(|index| (table.clone(), Need::Index(index.oid))));
+            found.extend(own.map(|index| (table.clone(), TableDependent::Index(index.oid))));
         }
     }
     found

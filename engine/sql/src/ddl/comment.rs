@@ -1,6 +1,6 @@
 //! The COMMENT ON statement.
 
-use sextant_catalog::{Commented, Extension, Relation};
+use sextant_catalog::{Extension, ObjectAddress, Relation};
 use sextant_parser::ast::{Comment, ObjectKind, ObjectName, ObjectReference};
 use sextant_query::Notice;
 use sextant_query::bind::{find_collation, find_type, undefined_table, undefined_type};
@@ -27,19 +27,19 @@ impl Ddl<'_> {
             (
                 ObjectReference::Function(signature),
                 ObjectKind::Function | ObjectKind::Procedure | ObjectKind::Aggregate | ObjectKind::Routine,
-            ) => Commented::Routine(self.routine_there(comment.kind, signature)?.oid),
-            (ObjectReference::Cast(from, to), _) => match self.cast_meant(from, to)? {
-                Some(cast) => Commented::Routine(cast.oid),
+            ) => ObjectAddress::Routine(self.require_owned_routine(comment.kind, signature)?.oid),
+            (ObjectReference::Cast(from, to), _) => match self.find_cast(from, to)? {
+                Some(cast) => ObjectAddress::Routine(cast.oid),
                 None => return Err(self.missing(comment.kind, &comment.object)?),
             },
             (ObjectReference::Operator(signature), _) => {
-                Commented::Routine(self.operator_there(signature)?.oid)
+                ObjectAddress::Routine(self.require_owned_operator(signature)?.oid)
             }
             (ObjectReference::On { name, relation }, ObjectKind::Policy) => {
                 self.policy_commented(name, relation)?
             }
             (ObjectReference::On { name, relation }, ObjectKind::Rule) => {
-                Commented::Routine(self.rule_on(name, relation).await?.oid)
+                ObjectAddress::Routine(self.rule_on(name, relation).await?.oid)
             }
             (ObjectReference::On { name, relation }, ObjectKind::Trigger) => {
                 let found = self.find(relation)?.ok_or_else(|| undefined_table(relation))?;
@@ -50,7 +50,7 @@ impl Ddl<'_> {
                         format!("trigger \"{name}\" for table \"{}\" does not exist", found.name().1);
                     SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
                 })?;
-                Commented::Trigger(trigger.oid)
+                ObjectAddress::Trigger(trigger.oid)
             }
             (object @ ObjectReference::LargeObject(_), _) => self.large_object_commented(object).await?,
             (ObjectReference::Type(ty), _) => self.type_commented(&ty.name)?,
@@ -61,7 +61,10 @@ impl Ddl<'_> {
             (_, kind) => return Err(SqlError::unsupported(format!("COMMENT ON {}", kind.words()))),
         };
         // Roles have no owner, and the ownership of a large object was checked above.
-        if !matches!(on, Commented::Role(_) | Commented::Extension(..) | Commented::LargeObject(_)) {
+        if !matches!(
+            on,
+            ObjectAddress::Role(_) | ObjectAddress::Extension(..) | ObjectAddress::LargeObject(_)
+        ) {
             self.must_own(on)?;
         }
         // An empty string removes the comment.
@@ -69,18 +72,19 @@ impl Ddl<'_> {
         self.db.catalog.comment(self.txn, on, text).await
     }
 
-    fn named_commented(&mut self, name: &ObjectName, kind: ObjectKind) -> SqlResult<Commented> {
+    fn named_commented(&mut self, name: &ObjectName, kind: ObjectKind) -> SqlResult<ObjectAddress> {
         match kind {
             ObjectKind::Schema => {
                 let namespace = self.view().namespace(name.name()).ok_or_else(|| {
                     let message = format!("schema \"{}\" does not exist", name.name());
                     SqlError::new(sqlstate::INVALID_SCHEMA, message)
                 })?;
-                Ok(Commented::Schema(namespace))
+                Ok(ObjectAddress::Schema(namespace))
             }
-            ObjectKind::Database => self.database_named(name.name()).map(Commented::Database),
+            ObjectKind::Database => self.database_named(name.name()).map(ObjectAddress::Database),
             ObjectKind::Extension => {
-                let made = Extension::named(name.name()).and_then(|of| self.view().extension_made(of));
+                let made =
+                    Extension::named(name.name()).and_then(|of| self.view().installed_extension_address(of));
                 made.ok_or_else(|| {
                     let message = format!("extension \"{}\" does not exist", name.name());
                     SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
@@ -88,7 +92,7 @@ impl Ddl<'_> {
             }
             ObjectKind::Collation => {
                 let found = find_collation(&self.view(), self.ctx, name)?;
-                Ok(Commented::Collation(found.oid))
+                Ok(ObjectAddress::Collation(found.oid))
             }
             ObjectKind::Role => self.role_commented(name.name()),
             ObjectKind::Column => self.column_commented(name),
@@ -99,15 +103,15 @@ impl Ddl<'_> {
             | ObjectKind::MaterializedView => {
                 let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;
                 if found.word() != kind.words().to_lowercase() {
-                    return Err(super::object::not_a(&found, kind));
+                    return Err(super::object::wrong_kind_error(&found, kind));
                 }
-                Ok(Commented::Relation(found.oid(), 0))
+                Ok(ObjectAddress::Relation(found.oid(), 0))
             }
             other => Err(SqlError::unsupported(format!("COMMENT ON {}", other.words()))),
         }
     }
 
-    fn column_commented(&mut self, name: &ObjectName) -> SqlResult<Commented> {
+    fn column_commented(&mut self, name: &ObjectName) -> SqlResult<ObjectAddress> {
         let Some((column, of)) = name.parts.split_last().filter(|(_, of)| !of.is_empty()) else {
             return Err(SqlError::syntax("column name must be qualified"));
         };
@@ -127,39 +131,39 @@ impl Ddl<'_> {
                 let message = format!("column \"{column}\" of relation \"{relation}\" does not exist");
                 SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
             })?;
-        Ok(Commented::Relation(found.map_or(0, |found| found.oid()), n as i32 + 1))
+        Ok(ObjectAddress::Relation(found.map_or(0, |found| found.oid()), n as i32 + 1))
     }
 
-    fn constraint_commented(&mut self, name: &str, relation: &ObjectName) -> SqlResult<Commented> {
+    fn constraint_commented(&mut self, name: &str, relation: &ObjectName) -> SqlResult<ObjectAddress> {
         let table = match self.find(relation)? {
             Some(Relation::Table(table)) => table,
-            Some(other) => return Err(super::object::not_a(&other, ObjectKind::Table)),
+            Some(other) => return Err(super::object::wrong_kind_error(&other, ObjectKind::Table)),
             None => return Err(undefined_table(relation)),
         };
         let keys = table.indexes.iter().filter(|index| index.constraint && index.name == name);
         let keys = keys.map(|index| index.oid);
         let checks = table.checks.iter().filter(|check| check.name == name).map(|check| check.oid);
         let foreign = table.foreign_keys.iter().filter(|key| key.name == name).map(|key| key.oid);
-        keys.chain(checks).chain(foreign).next().map(Commented::Constraint).ok_or_else(|| {
+        keys.chain(checks).chain(foreign).next().map(ObjectAddress::Constraint).ok_or_else(|| {
             let message = format!("constraint \"{name}\" for table \"{}\" does not exist", table.name);
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
         })
     }
 
-    fn domain_constraint_commented(&mut self, name: &str, domain: &ObjectName) -> SqlResult<Commented> {
+    fn domain_constraint_commented(&mut self, name: &str, domain: &ObjectName) -> SqlResult<ObjectAddress> {
         let info = find_type(&self.view(), self.ctx, domain.schema(), domain.name())?;
         let info = info.ok_or_else(|| undefined_type(domain.schema(), domain.name()))?;
         let checks = info.domain().map_or(&[][..], |domain| &domain.checks);
         let check = checks.iter().find(|check| check.name == name);
-        check.map(|check| Commented::Constraint(check.oid)).ok_or_else(|| {
+        check.map(|check| ObjectAddress::Constraint(check.oid)).ok_or_else(|| {
             let message = format!("constraint \"{name}\" for domain {} does not exist", info.name);
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
         })
     }
 
-    fn type_commented(&mut self, name: &ObjectName) -> SqlResult<Commented> {
+    fn type_commented(&mut self, name: &ObjectName) -> SqlResult<ObjectAddress> {
         let info = find_type(&self.view(), self.ctx, name.schema(), name.name())?;
         let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
-        Ok(Commented::Type(info.oid))
+        Ok(ObjectAddress::Type(info.oid))
     }
 }

@@ -3,14 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_catalog::{Commented, DatabaseInfo, DatabaseLocale, FIRST_USER_OID};
+use sextant_catalog::{DatabaseInfo, DatabaseLocale, FIRST_USER_OID, ObjectAddress};
 use sextant_parser::ast::{
-    AlterDatabase, At, CreateDatabase, DatabaseChange, DefinitionOption, DropDatabase, RoleName, Statement,
+    AlterDatabase, CreateDatabase, DatabaseChange, DefinitionOption, DropDatabase, RoleName, SourcePosition,
+    Statement,
 };
 use sextant_query::bind::position;
-use sextant_query::database::sessions::{Dropping, KeptOut, in_use, undefined_database};
-use sextant_query::functions::may_stop;
-use sextant_query::parse::boolean;
+use sextant_query::database::sessions::{
+    ConnectionBlock, DropDatabaseGuard, database_in_use, undefined_database,
+};
+use sextant_query::functions::check_may_signal_session;
+use sextant_query::parse::boolean_option;
 use sextant_query::{CopyEncoding, Notice, OpenDatabase, SessionContext};
 use sextant_redo::PageId;
 use sextant_tables::txn::Isolation;
@@ -25,7 +28,7 @@ const DUPLICATE_DATABASE: &str = "42P04";
 const TEMPLATE: &str = "template1";
 
 /// Attaches a position in the statement text to an error.
-fn place(error: SqlError, source: &str, at: At) -> SqlError {
+fn with_position(error: SqlError, source: &str, at: SourcePosition) -> SqlError {
     match position(source, at.0 as usize) {
         Some(at) => error.position(at),
         None => error,
@@ -54,14 +57,14 @@ impl<'a> Options<'a> {
         let mut seen: Vec<&str> = Vec::new();
         for option in given {
             let name = option.name.as_str();
-            let placed = |error: SqlError| place(error, ddl.source, option.at);
+            let placed = |error: SqlError| with_position(error, ddl.source, option.at);
             if seen.contains(&name) {
                 return Err(placed(SqlError::syntax("conflicting or redundant options")));
             }
             seen.push(name);
             let text = option.value.as_ref().and_then(|value| value.text());
             let truth = || {
-                boolean(option.value.as_ref()).map(Some).ok_or_else(|| {
+                boolean_option(option.value.as_ref()).map(Some).ok_or_else(|| {
                     let message = format!("{name} requires a Boolean value");
                     placed(SqlError::syntax(message))
                 })
@@ -157,7 +160,7 @@ fn refuse_tablespace(name: Option<&str>) -> SqlResult<()> {
 }
 
 /// Rejects any encoding other than UTF-8, which every database uses.
-fn refuse_encoding(name: Option<&str>, source: &str, at: At) -> SqlResult<()> {
+fn refuse_encoding(name: Option<&str>, source: &str, at: SourcePosition) -> SqlResult<()> {
     let Some(name) = name else { return Ok(()) };
     // 6 is PostgreSQL's ID for UTF8, and -1 means the template's encoding.
     if matches!(name, "6" | "-1") || CopyEncoding::named(name) == Some(CopyEncoding::Utf8) {
@@ -165,7 +168,7 @@ fn refuse_encoding(name: Option<&str>, source: &str, at: At) -> SqlResult<()> {
     }
     let Some(encoding) = CopyEncoding::named(name) else {
         let message = format!("{name} is not a valid encoding name");
-        return Err(place(SqlError::new(sqlstate::UNDEFINED_OBJECT, message), source, at));
+        return Err(with_position(SqlError::new(sqlstate::UNDEFINED_OBJECT, message), source, at));
     };
     let message = format!(
         "new encoding ({}) is incompatible with the encoding of the template database (UTF8)",
@@ -197,7 +200,7 @@ pub(crate) async fn change_databases(
         Statement::DropDatabase(drop) => match ddl.drop_database(drop).await? {
             None => Ok(()),
             Some((dropped, _kept_out)) => {
-                let _dropping = Dropping::begin(dropped, db.clone());
+                let _dropping = DropDatabaseGuard::begin(dropped, db.clone());
                 txn.commit().await?;
                 Ok(())
             }
@@ -220,7 +223,7 @@ pub(crate) async fn rename_database(
     let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);
     if !ddl.view().has_several_databases() {
         ddl.database_named(from)?;
-        ddl.may_make("rename", ddl.db.catalog.view(None).own_database())?;
+        ddl.check_owner_with_createdb("rename", ddl.db.catalog.view(None).own_database())?;
         return db.rename(to).await;
     }
     let _kept_out = ddl.rename_listed(from, to).await?;
@@ -232,7 +235,7 @@ impl Ddl<'_> {
     /// Locks the volume's list of databases, creating the list if it does not exist yet.
     async fn lock_databases(&mut self) -> SqlResult<()> {
         if !self.view().has_several_databases() {
-            self.db.may_list_databases().await?;
+            self.db.check_multiple_databases_supported().await?;
         }
         let name =
             self.db.name().map_or_else(|| self.ctx.session().database.clone(), |name| name.to_string());
@@ -240,15 +243,15 @@ impl Ddl<'_> {
     }
 
     /// Whether the current role is a superuser or has the CREATEDB attribute.
-    pub(super) fn creates_databases(&mut self) -> bool {
+    pub(super) fn has_createdb(&mut self) -> bool {
         let role = self.ctx.role();
-        self.limited().is_none_or(|view| view.role(role).is_some_and(|role| role.create_db))
+        self.view_unless_superuser().is_none_or(|view| view.role(role).is_some_and(|role| role.create_db))
     }
 
     /// Fails with 42501 unless the current role owns the database and may create databases.
-    fn may_make(&mut self, verb: &str, database: u32) -> SqlResult<()> {
-        self.must_own(Commented::Database(database))?;
-        match self.creates_databases() {
+    fn check_owner_with_createdb(&mut self, verb: &str, database: u32) -> SqlResult<()> {
+        self.must_own(ObjectAddress::Database(database))?;
+        match self.has_createdb() {
             true => Ok(()),
             false => Err(denied(format!("permission denied to {verb} database"))),
         }
@@ -262,20 +265,20 @@ impl Ddl<'_> {
     }
 
     /// Creates a database. The returned guard keeps sessions out of the template until the copy has committed.
-    async fn create_database(&mut self, create: &CreateDatabase) -> SqlResult<KeptOut> {
+    async fn create_database(&mut self, create: &CreateDatabase) -> SqlResult<ConnectionBlock> {
         let options = Options::of(&create.options, self, true)?;
         let owner = match options.owner {
-            Some(name) => self.role(&RoleName::Name(name.to_owned(), At(0)))?,
+            Some(name) => self.role(&RoleName::Name(name.to_owned(), SourcePosition(0)))?,
             None => self.ctx.role(),
         };
-        if !self.creates_databases() {
+        if !self.has_createdb() {
             return Err(denied("permission denied to create database"));
         }
         self.must_be_member(owner)?;
         if !self.view().has_several_databases() {
             // Create the templates in a separate transaction first, because this one could not read templates that it had created
             // itself.
-            self.db.list_databases(&self.ctx.session().database).await?;
+            self.db.create_database_list(&self.ctx.session().database).await?;
         }
         self.lock_databases().await?;
         let template = options.template.unwrap_or(TEMPLATE);
@@ -284,7 +287,7 @@ impl Ddl<'_> {
             let message = format!("template database \"{template}\" does not exist");
             SqlError::new("3D000", message)
         })?;
-        if !from.is_template && !view.owns(self.ctx.role(), Commented::Database(from.oid)) {
+        if !from.is_template && !view.owns(self.ctx.role(), ObjectAddress::Database(from.oid)) {
             return Err(denied(format!("permission denied to copy database \"{template}\"")));
         }
         self.refuse_known_database(&create.name)?;
@@ -297,7 +300,7 @@ impl Ddl<'_> {
                 .hint("Use a name such as \"en_US\", or LOCALE_PROVIDER icu and ICU_LOCALE.");
             self.notices.push(Notice { severity: "WARNING", fields: told });
         }
-        let source = self.db.beside(from).await?;
+        let source = self.db.open_sibling(from).await?;
         let has_tables = || source.catalog.view(None).relations().any(|of| of.oid() >= FIRST_USER_OID);
         if order != old && has_tables() {
             let shown = |of: &DatabaseLocale| of.icu.clone().unwrap_or_else(|| of.collate.clone());
@@ -310,8 +313,11 @@ impl Ddl<'_> {
                 .hint("Use the same collation as in the template database, or use template0 as template."));
         }
         let is_own = Arc::ptr_eq(&source, self.db);
-        let kept_out = source.keep_out(usize::from(is_own)).await.map_err(|others| {
-            in_use(format!("source database \"{template}\" is being accessed by other users"), others)
+        let kept_out = source.block_connections(usize::from(is_own)).await.map_err(|others| {
+            database_in_use(
+                format!("source database \"{template}\" is being accessed by other users"),
+                others,
+            )
         })?;
         source.catalog.settled().await?;
         let copied = source.catalog.copy(self.txn, self.ctx.maintenance_memory()).await?;
@@ -333,7 +339,7 @@ impl Ddl<'_> {
     async fn drop_database(
         &mut self,
         drop: &DropDatabase,
-    ) -> SqlResult<Option<(Arc<OpenDatabase>, KeptOut)>> {
+    ) -> SqlResult<Option<(Arc<OpenDatabase>, ConnectionBlock)>> {
         let name = &drop.name;
         if self.view().has_several_databases() {
             self.lock_databases().await?;
@@ -347,22 +353,22 @@ impl Ddl<'_> {
                     "cannot drop the currently open database",
                 ));
             }
-            self.skip_or(undefined_database(name), drop.if_exists)?;
+            self.skip_or_fail(undefined_database(name), drop.if_exists)?;
             return Ok(None);
         };
-        self.must_own(Commented::Database(database.oid))?;
+        self.must_own(ObjectAddress::Database(database.oid))?;
         if database.oid == view.own_database() {
             return Err(SqlError::new(sqlstate::OBJECT_IN_USE, "cannot drop the currently open database"));
         }
         if database.is_template {
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, "cannot drop a template database"));
         }
-        let dropped = self.db.beside(&database).await?;
+        let dropped = self.db.open_sibling(&database).await?;
         if drop.force {
             self.end_sessions(name)?;
         }
-        let kept_out = dropped.keep_out(0).await.map_err(|others| {
-            in_use(format!("database \"{name}\" is being accessed by other users"), others)
+        let kept_out = dropped.block_connections(0).await.map_err(|others| {
+            database_in_use(format!("database \"{name}\" is being accessed by other users"), others)
         })?;
         self.db.catalog.drop_database(self.txn, &database, &dropped.catalog).await?;
         Ok(Some((dropped, kept_out)))
@@ -375,7 +381,7 @@ impl Ddl<'_> {
             sessions.all().into_iter().filter(|session| session.database == database).collect();
         let view = self.view();
         for session in &there {
-            may_stop(self.ctx, &view, session, "terminate")?;
+            check_may_signal_session(self.ctx, &view, session, "terminate")?;
         }
         for session in there {
             sessions.terminate(session.pid);
@@ -383,19 +389,19 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    async fn rename_listed(&mut self, from: &str, to: &str) -> SqlResult<KeptOut> {
+    async fn rename_listed(&mut self, from: &str, to: &str) -> SqlResult<ConnectionBlock> {
         self.lock_databases().await?;
         let view = self.view();
         let database = view.database_named(from).ok_or_else(|| undefined_database(from))?;
-        self.may_make("rename", database.oid)?;
+        self.check_owner_with_createdb("rename", database.oid)?;
         self.refuse_known_database(to)?;
         if database.oid == view.own_database() {
             let message = "current database cannot be renamed";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
-        let renamed = self.db.beside(database).await?;
-        let kept_out = renamed.keep_out(0).await.map_err(|others| {
-            in_use(format!("database \"{from}\" is being accessed by other users"), others)
+        let renamed = self.db.open_sibling(database).await?;
+        let kept_out = renamed.block_connections(0).await.map_err(|others| {
+            database_in_use(format!("database \"{from}\" is being accessed by other users"), others)
         })?;
         let changed = DatabaseInfo { name: to.to_owned(), ..DatabaseInfo::clone(database) };
         self.db.catalog.alter_database(self.txn, changed).await?;
@@ -404,7 +410,7 @@ impl Ddl<'_> {
 
     pub(super) async fn alter_database(&mut self, alter: &AlterDatabase) -> SqlResult<()> {
         let oid = self.database_named(&alter.name)?;
-        self.must_own(Commented::Database(oid))?;
+        self.must_own(ObjectAddress::Database(oid))?;
         match &alter.change {
             DatabaseChange::Set(variable) => self.change_settings((oid, 0), Some(variable)).await,
             DatabaseChange::ResetAll => self.change_settings((oid, 0), None).await,

@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogView, Commented, IndexInfo, Object, PG_CATALOG, Relation, SequenceInfo, TableInfo, identifiers,
-    quoted,
+    CatalogSnapshot, DependencyTarget, IndexInfo, ObjectAddress, PG_CATALOG, Relation, SequenceInfo,
+    TableInfo, identifiers, quoted,
 };
-use sextant_parser::ast::{At, Drop, ObjectKind, ObjectName, ObjectReference};
+use sextant_parser::ast::{Drop, ObjectKind, ObjectName, ObjectReference, SourcePosition};
 use sextant_query::bind::find_relation;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::cascade::{cascades, others_depend};
+use super::cascade::{cascaded_objects, dependent_objects_error};
 use super::view::refuse_system_view;
 use super::{Ddl, refuse_pending, refuse_system};
 
@@ -70,30 +70,30 @@ impl Ddl<'_> {
             let dropped = match drop.kind {
                 ObjectKind::Schema => {
                     let schema = self.view().namespace(name.name());
-                    schema.map_or(Ok(()), |schema| self.must_own(Commented::Schema(schema)))?;
+                    schema.map_or(Ok(()), |schema| self.must_own(ObjectAddress::Schema(schema)))?;
                     self.drop_schema(name.name(), drop.cascade).await?
                 }
                 kind => self.drop_relation(kind, name, &along, drop.cascade).await?,
             };
             // The relation may already have been dropped together with its table.
             if !dropped && known.is_none() {
-                self.is_missing(word, code, name, drop.if_exists)?;
+                self.report_missing(word, code, name, drop.if_exists)?;
             }
         }
         Ok(tag)
     }
 
     /// Reports that an object does not exist: as a notice with IF EXISTS, otherwise as an error.
-    fn is_missing(
+    fn report_missing(
         &mut self,
         word: &str,
         code: &'static str,
         name: &ObjectName,
         if_exists: bool,
     ) -> SqlResult<()> {
-        let shown = identifiers::shown(name);
+        let shown = identifiers::display_name(name);
         let message = format!("{word} \"{shown}\" does not exist");
-        self.skip_or(SqlError::new(code, message), if_exists)
+        self.skip_or_fail(SqlError::new(code, message), if_exists)
     }
 
     /// Resolves the index for DROP INDEX CONCURRENTLY and locks its table against other DDL. Returns `None` if the index is
@@ -108,22 +108,22 @@ impl Ddl<'_> {
                 Some(Relation::Index(index)) => index,
                 Some(other) => return Err(wrong_kind(&other, ObjectKind::Index)),
                 None => {
-                    self.is_missing("index", sqlstate::UNDEFINED_OBJECT, name, if_exists)?;
+                    self.report_missing("index", sqlstate::UNDEFINED_OBJECT, name, if_exists)?;
                     return Ok(None);
                 }
             };
-            self.must_own_or_schema(Commented::Relation(index.oid, 0), index.namespace)?;
+            self.must_own_or_schema(ObjectAddress::Relation(index.oid, 0), index.namespace)?;
             let lock = TableLock::ShareUpdateExclusive;
             self.lock_oid(index.table, lock).await?;
             // Look the index up again now that the lock is held.
             match self.find(name)? {
                 Some(Relation::Index(again)) if again.oid == index.oid => {
-                    if self.view().is_divided(again.oid) {
+                    if self.view().is_partitioned(again.oid) {
                         let message =
                             format!("cannot drop partitioned index \"{}\" concurrently", again.name);
                         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
                     }
-                    self.check_index_goes(&again, &[], false).await?;
+                    self.check_index_droppable(&again, &[], false).await?;
                     let table = self.view().table(again.table).cloned();
                     return Ok(table.map(|table| (table, again)));
                 }
@@ -133,8 +133,13 @@ impl Ddl<'_> {
     }
 
     /// Checks that nothing depends on the index. With `cascade`, drops the foreign keys that do.
-    async fn check_index_goes(&mut self, index: &IndexInfo, along: &[u32], cascade: bool) -> SqlResult<()> {
-        if let Some(above) = self.view().needs_index(index) {
+    async fn check_index_droppable(
+        &mut self,
+        index: &IndexInfo,
+        along: &[u32],
+        cascade: bool,
+    ) -> SqlResult<()> {
+        if let Some(above) = self.view().dependent_parent_index(index) {
             let message =
                 format!("cannot drop index {} because index {} requires it", index.name, above.name);
             let hint = format!("You can drop index {} instead.", above.name);
@@ -148,7 +153,7 @@ impl Ddl<'_> {
         }
         let what = format!("index {}", index.name);
         let concerned = (what.as_str(), what.as_str());
-        self.release_referrers(index.table, Some(index.oid), along, concerned, cascade).await
+        self.drop_referencing_keys(index.table, Some(index.oid), along, concerned, cascade).await
     }
 
     /// Drops a relation. Returns false if it does not exist.
@@ -174,7 +179,7 @@ impl Ddl<'_> {
                 }
                 (other, _) => return Err(wrong_kind(other, kind)),
             };
-            let own = Commented::Relation(found.oid(), 0);
+            let own = ObjectAddress::Relation(found.oid(), 0);
             self.must_own_or_schema(own, found.name().0)?;
             self.lock_parent_of(&found).await?;
             self.lock_oid(locked, TableLock::AccessExclusive).await?;
@@ -184,26 +189,26 @@ impl Ddl<'_> {
                 Some(Relation::Table(table)) if table.oid == found.oid() => {
                     refuse_pending("DROP TABLE", &table, self.txn)?;
                     let what = format!("{} {}", table.word(), table.name);
-                    self.release_views(table.oid, None, &what, along, cascade).await?;
-                    self.release_referrers(table.oid, None, along, (&what, &what), cascade).await?;
-                    self.drop_parts(table.oid, along, cascade).await?;
-                    self.drop_heirs(&table, &what, along, cascade).await?;
+                    self.drop_dependent_views(table.oid, None, &what, along, cascade).await?;
+                    self.drop_referencing_keys(table.oid, None, along, (&what, &what), cascade).await?;
+                    self.drop_partitions(table.oid, along, cascade).await?;
+                    self.drop_child_tables(&table, &what, along, cascade).await?;
                     self.db.catalog.drop_table(self.txn, &table).await?;
                 }
                 Some(Relation::Index(index)) if index.oid == found.oid() => {
-                    self.check_index_goes(&index, along, cascade).await?;
+                    self.check_index_droppable(&index, along, cascade).await?;
                     let Some(table) = self.view().table(index.table).cloned() else { return Ok(false) };
-                    self.drop_index_with_parts(&table, &index, cascade).await?;
+                    self.drop_index_recursively(&table, &index, cascade).await?;
                 }
                 Some(Relation::Sequence(sequence)) if sequence.oid == found.oid() => {
                     let what = format!("sequence {}", sequence.name);
-                    self.release_defaults(&sequence, &what, along, cascade).await?;
-                    self.release_views(sequence.oid, None, &what, along, cascade).await?;
+                    self.drop_dependent_defaults(&sequence, &what, along, cascade).await?;
+                    self.drop_dependent_views(sequence.oid, None, &what, along, cascade).await?;
                     self.db.catalog.drop_sequence(self.txn, &sequence).await?;
                 }
                 Some(Relation::View(view)) if view.oid == found.oid() => {
                     let what = format!("view {}", view.name);
-                    self.release_views(view.oid, None, &what, along, cascade).await?;
+                    self.drop_dependent_views(view.oid, None, &what, along, cascade).await?;
                     self.db.catalog.drop_view(self.txn, view.oid).await?;
                 }
                 _ => continue,
@@ -233,21 +238,21 @@ impl Ddl<'_> {
             self.lock_parent_of(relation).await?;
             self.lock_oid(oid, TableLock::AccessExclusive).await?;
             let before = self.notices.len();
-            self.release_views(oid, None, shown, &along, true).await?;
-            told.extend(self.notices.drain(before..).flat_map(cascades));
+            self.drop_dependent_views(oid, None, shown, &along, true).await?;
+            told.extend(self.notices.drain(before..).flat_map(cascaded_objects));
             // Look the relation up again now that the lock is held.
             match self.view().relation(oid) {
                 Some(Relation::Table(table)) => {
                     refuse_pending("DROP TABLE", table, self.txn)?;
                     let before = self.notices.len();
                     let concerned = (shown.as_str(), shown.as_str());
-                    self.release_referrers(oid, None, &along, concerned, true).await?;
-                    told.extend(self.notices.drain(before..).flat_map(cascades));
-                    self.drop_parts(oid, &along, true).await?;
+                    self.drop_referencing_keys(oid, None, &along, concerned, true).await?;
+                    told.extend(self.notices.drain(before..).flat_map(cascaded_objects));
+                    self.drop_partitions(oid, &along, true).await?;
                     if let Some(table) = self.view().table(oid).cloned() {
                         let before = self.notices.len();
-                        self.drop_heirs(&table, shown, &along, true).await?;
-                        told.extend(self.notices.drain(before..).flat_map(cascades));
+                        self.drop_child_tables(&table, shown, &along, true).await?;
+                        told.extend(self.notices.drain(before..).flat_map(cascaded_objects));
                     }
                     if let Some(table) = self.view().table(oid).cloned() {
                         self.db.catalog.drop_table(self.txn, &table).await?;
@@ -255,8 +260,8 @@ impl Ddl<'_> {
                 }
                 Some(Relation::Sequence(sequence)) => {
                     let before = self.notices.len();
-                    self.release_defaults(sequence, shown, &along, true).await?;
-                    told.extend(self.notices.drain(before..).flat_map(cascades));
+                    self.drop_dependent_defaults(sequence, shown, &along, true).await?;
+                    told.extend(self.notices.drain(before..).flat_map(cascaded_objects));
                     self.db.catalog.drop_sequence(self.txn, sequence).await?
                 }
                 Some(Relation::View(view)) => self.db.catalog.drop_view(self.txn, view.oid).await?,
@@ -269,7 +274,7 @@ impl Ddl<'_> {
 
     /// Drops the column defaults that use a sequence being dropped, or fails with 2BP01 without `cascade`. Ignores the tables in
     /// `along`, which the same statement drops.
-    async fn release_defaults(
+    async fn drop_dependent_defaults(
         &mut self,
         sequence: &SequenceInfo,
         what: &str,
@@ -283,7 +288,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message)
                 .hint(format!("You can drop {column} instead.")));
         }
-        let mut drawing = self.drawing_from(sequence.oid)?;
+        let mut drawing = self.columns_using_sequence(sequence.oid)?;
         drawing.retain(|(table, _)| !along.contains(&table.oid));
         let shown = |(table, n): &(Arc<TableInfo>, usize)| {
             format!("default value for column {} of table {}", table.columns[*n].name, table.name)
@@ -294,7 +299,7 @@ impl Ddl<'_> {
         }
         if !cascade {
             let lines = shown.iter().map(|one| format!("{one} depends on {what}"));
-            return Err(others_depend(what, lines));
+            return Err(dependent_objects_error(what, lines));
         }
         self.note_cascade(&shown);
         for (table, n) in drawing {
@@ -318,7 +323,7 @@ impl Ddl<'_> {
             let message = format!("cannot drop schema {name} because it is required by the database system");
             return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message));
         }
-        self.lock_to_remove(Object::Local(oid)).await?;
+        self.lock_to_remove(DependencyTarget::Local(oid)).await?;
         let view = self.view();
         let objects = objects_in(&view, oid, name);
         let mut types: Vec<_> = view.types().filter(|info| info.namespace == oid).cloned().collect();
@@ -330,13 +335,13 @@ impl Ddl<'_> {
         if !(cascade || is_empty && collations.is_empty()) {
             let of_types = types.iter().map(|info| format!("type {}.{}", quoted(name), quoted(&info.name)));
             let of_routines =
-                routines.iter().map(|one| self.routine_shown(one)).collect::<SqlResult<Vec<String>>>()?;
+                routines.iter().map(|one| self.describe_routine(one)).collect::<SqlResult<Vec<String>>>()?;
             let of_collations =
                 collations.iter().map(|one| format!("collation {}.{}", quoted(name), quoted(&one.name)));
             let depend = objects.iter().map(|(_, one)| one.clone()).chain(of_types).chain(of_routines);
             let depend = depend.chain(of_collations);
             let depend = depend.map(|one| format!("{one} depends on schema {name}"));
-            return Err(others_depend(&format!("schema {name}"), depend));
+            return Err(dependent_objects_error(&format!("schema {name}"), depend));
         }
         self.drop_objects(objects).await?;
         for routine in routines {
@@ -346,7 +351,7 @@ impl Ddl<'_> {
             }
         }
         for info in types {
-            let named = ObjectName { parts: vec![name.to_owned(), info.name.clone()], at: At(0) };
+            let named = ObjectName { parts: vec![name.to_owned(), info.name.clone()], at: SourcePosition(0) };
             if let Some(info) = self.lock_type(&named, TableLock::AccessExclusive).await? {
                 self.drop_type(&info, true).await?;
             }
@@ -360,7 +365,7 @@ impl Ddl<'_> {
 }
 
 /// Returns a schema's tables, views and sequences not owned by a column, oldest first, each with its description for messages.
-fn objects_in(view: &CatalogView, namespace: u32, schema: &str) -> Vec<(Relation, String)> {
+fn objects_in(view: &CatalogSnapshot, namespace: u32, schema: &str) -> Vec<(Relation, String)> {
     let inside = view.relations().filter(|relation| relation.name().0 == namespace);
     let mut objects: Vec<(Relation, String)> = inside
         .filter_map(|relation| {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogEvent, CatalogView, Commented, EventTrigger};
+use sextant_catalog::{CatalogEvent, CatalogSnapshot, EventTrigger, ObjectAddress};
 use sextant_parser::ast::{
     AlterEventTrigger, CreateEventTrigger, Drop, FiringState, ObjectKind, ObjectReference, RoleName,
     Statement,
@@ -19,7 +19,7 @@ const END: &str = "ddl_command_end";
 const DROP: &str = "sql_drop";
 
 /// Command tags that fire event triggers but are not of the form CREATE, ALTER or DROP plus an object kind.
-const OTHERS: [&str; 8] = [
+const OTHER_SUPPORTED_TAGS: [&str; 8] = [
     "ALTER DEFAULT PRIVILEGES",
     "COMMENT",
     "CREATE TABLE AS",
@@ -30,7 +30,8 @@ const OTHERS: [&str; 8] = [
     "SELECT INTO",
 ];
 /// Tag suffixes that never fire event triggers: objects shared by all databases, and event triggers themselves.
-const APART: [&str; 5] = [" DATABASE", " ROLE", " TABLESPACE", " EVENT TRIGGER", " SUBSCRIPTION"];
+const UNSUPPORTED_TAG_SUFFIXES: [&str; 5] =
+    [" DATABASE", " ROLE", " TABLESPACE", " EVENT TRIGGER", " SUBSCRIPTION"];
 
 fn missing(name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("event trigger \"{name}\" does not exist"))
@@ -68,20 +69,20 @@ impl Ddl<'_> {
             function: function.oid,
             state: "O".to_owned(),
         };
-        self.db.catalog.comment(self.txn, new.place(), Some(&new.text())).await?;
-        let (on, owner) = (Commented::EventTrigger(new.oid), self.ctx.role());
+        self.db.catalog.comment(self.txn, new.storage_address(), Some(&new.text())).await?;
+        let (on, owner) = (ObjectAddress::EventTrigger(new.oid), self.ctx.role());
         self.db.catalog.set_owner(self.txn, on, owner).await
     }
 
     fn event_trigger(&mut self, name: &str) -> SqlResult<EventTrigger> {
         let all = self.view().event_triggers();
         let found = all.into_iter().find(|one| one.name == name).ok_or_else(|| missing(name))?;
-        self.must_own(Commented::EventTrigger(found.oid))?;
+        self.must_own(ObjectAddress::EventTrigger(found.oid))?;
         Ok(found)
     }
 
     async fn put_event_trigger(&mut self, changed: &EventTrigger) -> SqlResult<()> {
-        self.db.catalog.comment(self.txn, changed.place(), Some(&changed.text())).await
+        self.db.catalog.comment(self.txn, changed.storage_address(), Some(&changed.text())).await
     }
 
     /// Executes ALTER EVENT TRIGGER ... ENABLE and DISABLE.
@@ -107,23 +108,23 @@ impl Ddl<'_> {
         self.put_event_trigger(&found).await
     }
 
-    pub(super) async fn give_event_trigger(&mut self, name: &str, owner: &RoleName) -> SqlResult<()> {
+    pub(super) async fn set_event_trigger_owner(&mut self, name: &str, owner: &RoleName) -> SqlResult<()> {
         let found = self.event_trigger(name)?;
         let owner = self.role(owner)?;
         if !self.view().is_superuser(owner) {
             let message = format!("permission denied to change owner of event trigger \"{name}\"");
             return Err(denied(message, "The owner of an event trigger must be a superuser."));
         }
-        self.db.catalog.set_owner(self.txn, Commented::EventTrigger(found.oid), owner).await
+        self.db.catalog.set_owner(self.txn, ObjectAddress::EventTrigger(found.oid), owner).await
     }
 
     pub(super) async fn drop_event_triggers(&mut self, drop: &Drop) -> SqlResult<&'static str> {
         for object in &drop.objects {
             let ObjectReference::Name(name) = object else { continue };
             match self.event_trigger(name.name()) {
-                Ok(found) => self.forget_event_trigger(found.oid).await?,
+                Ok(found) => self.remove_event_trigger(found.oid).await?,
                 Err(error) if error.sqlstate == sqlstate::UNDEFINED_OBJECT => {
-                    self.skip_or(error, drop.if_exists)?;
+                    self.skip_or_fail(error, drop.if_exists)?;
                 }
                 Err(error) => return Err(error),
             }
@@ -131,8 +132,8 @@ impl Ddl<'_> {
         Ok("DROP EVENT TRIGGER")
     }
 
-    pub(super) async fn forget_event_trigger(&mut self, oid: u32) -> SqlResult<()> {
-        self.db.catalog.drop_comments(self.txn, Commented::EventTrigger(oid)).await?;
+    pub(super) async fn remove_event_trigger(&mut self, oid: u32) -> SqlResult<()> {
+        self.db.catalog.drop_comments_and_privileges(self.txn, ObjectAddress::EventTrigger(oid)).await?;
         self.txn.begin_statement();
         Ok(())
     }
@@ -154,7 +155,7 @@ fn tags_of(create: &CreateEventTrigger) -> SqlResult<Vec<String>> {
                 let message = format!("filter value \"{value}\" not recognized for filter variable \"tag\"");
                 return Err(SqlError::syntax(message));
             }
-            if APART.iter().any(|kind| tag.ends_with(kind)) {
+            if UNSUPPORTED_TAG_SUFFIXES.iter().any(|kind| tag.ends_with(kind)) {
                 let message = format!("event triggers are not supported for {tag}");
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
@@ -165,10 +166,10 @@ fn tags_of(create: &CreateEventTrigger) -> SqlResult<Vec<String>> {
 }
 
 /// The event trigger state of one running DDL statement.
-pub(super) struct Watched {
+pub(super) struct EventTriggerState {
     triggers: Vec<EventTrigger>,
     tag: String,
-    before: Arc<CatalogView>,
+    before: Arc<CatalogSnapshot>,
 }
 
 /// Fires the `ddl_command_start` triggers. Returns `None` if event triggers do not apply to the statement.
@@ -177,18 +178,18 @@ pub(super) async fn begin(
     ctx: &SessionContext,
     txn: &mut Transaction,
     statement: &Statement,
-) -> SqlResult<Option<Watched>> {
+) -> SqlResult<Option<EventTriggerState>> {
     let before = db.catalog.view(Some(txn));
     let mut triggers = before.event_triggers();
     triggers.retain(|one| sextant_catalog::fires(&one.state, ctx.is_replica()));
     let Some(tag) = watched_tag(statement).filter(|_| !triggers.is_empty()) else { return Ok(None) };
-    let watched = Watched { triggers, tag, before };
+    let watched = EventTriggerState { triggers, tag, before };
     let event = CatalogEvent { name: START.to_owned(), tag: watched.tag.clone(), ..CatalogEvent::default() };
     watched.fire(event, db, ctx, txn).await?;
     Ok(Some(watched))
 }
 
-impl Watched {
+impl EventTriggerState {
     /// Fires the `sql_drop` and `ddl_command_end` triggers.
     pub(super) async fn end(
         &self,
@@ -196,7 +197,7 @@ impl Watched {
         ctx: &SessionContext,
         txn: &mut Transaction,
     ) -> SqlResult<()> {
-        let is_wanted = |event: &str| self.triggers.iter().any(|one| one.is_for(event, &self.tag));
+        let is_wanted = |event: &str| self.triggers.iter().any(|one| one.applies_to(event, &self.tag));
         let now = db.catalog.view(Some(txn));
         let event = |name: &str| CatalogEvent {
             name: name.to_owned(),
@@ -204,7 +205,7 @@ impl Watched {
             ..CatalogEvent::default()
         };
         if is_wanted(DROP) {
-            let gone = self.before.beyond(&now).into_iter().filter(|(is_gone, _)| *is_gone);
+            let gone = self.before.objects_changed_from(&now).into_iter().filter(|(is_gone, _)| *is_gone);
             let dropped: Vec<_> = gone.map(|(_, object)| object).collect();
             if !dropped.is_empty() {
                 self.fire(CatalogEvent { dropped, ..event(DROP) }, db, ctx, txn).await?;
@@ -218,9 +219,9 @@ impl Watched {
     }
 
     /// Returns the objects that the statement created or, if it created none, the changed objects of the kind in its command tag.
-    fn changed(&self, now: &CatalogView) -> Vec<(String, sextant_catalog::EventObject)> {
+    fn changed(&self, now: &CatalogSnapshot) -> Vec<(String, sextant_catalog::EventObject)> {
         let (made, changed): (Vec<_>, Vec<_>) =
-            now.beyond(&self.before).into_iter().partition(|(is_new, _)| *is_new);
+            now.objects_changed_from(&self.before).into_iter().partition(|(is_new, _)| *is_new);
         let Some((verb, kind)) = self.tag.split_once(' ') else { return Vec::new() };
         let kind = kind.trim_end_matches(" AS").to_lowercase();
         let is_named = |object: &sextant_catalog::EventObject| object.kind == kind;
@@ -246,7 +247,7 @@ impl Watched {
         txn: &mut Transaction,
     ) -> SqlResult<()> {
         let event = Arc::new(event);
-        for trigger in self.triggers.iter().filter(|one| one.is_for(&event.name, &event.tag)) {
+        for trigger in self.triggers.iter().filter(|one| one.applies_to(&event.name, &event.tag)) {
             let Some(routine) = db.catalog.view(Some(txn)).routine(trigger.function).cloned() else {
                 continue;
             };
@@ -261,8 +262,9 @@ impl Watched {
 
 /// Returns the command tag of a statement that can fire event triggers.
 fn watched_tag(statement: &Statement) -> Option<String> {
-    let is_watched = |tag: &String| is_known(tag) && !APART.iter().any(|kind| tag.ends_with(kind));
-    sextant_query::parse::tag::of_definition(statement).filter(is_watched)
+    let is_watched =
+        |tag: &String| is_known(tag) && !UNSUPPORTED_TAG_SUFFIXES.iter().any(|kind| tag.ends_with(kind));
+    sextant_query::parse::tag::ddl_command_tag(statement).filter(is_watched)
 }
 
 /// Whether `tag` is a command tag that WHEN TAG IN recognizes.
@@ -271,5 +273,5 @@ fn is_known(tag: &str) -> bool {
         Some(("CREATE" | "ALTER" | "DROP", kind)) => ObjectKind::all().any(|of| of.words() == kind),
         _ => false,
     };
-    of_kind || OTHERS.contains(&tag)
+    of_kind || OTHER_SUPPORTED_TAGS.contains(&tag)
 }

@@ -1,6 +1,6 @@
 //! CREATE, ALTER and DROP EXTENSION.
 
-use sextant_catalog::{Commented, Extension};
+use sextant_catalog::{Extension, ObjectAddress};
 use sextant_parser::ast::{
     AlterExtension, CreateExtension, Drop, ExtensionChange, ObjectName, ObjectReference,
 };
@@ -31,11 +31,17 @@ impl Ddl<'_> {
         };
         let namespace = match &create.schema {
             Some(schema) => self.view().namespace(schema).ok_or_else(|| undefined_schema(schema))?,
-            None => self.place(&ObjectName { parts: vec![name.clone()], at: sextant_parser::ast::At(0) })?.0,
+            None => {
+                self.creation_namespace(&ObjectName {
+                    parts: vec![name.clone()],
+                    at: sextant_parser::ast::SourcePosition(0),
+                })?
+                .0
+            }
         };
         self.ctx.may_create_in(&self.db.catalog.view(Some(self.txn)), namespace)?;
-        let on = Commented::Extension(extension.oid, namespace);
-        self.db.catalog.comment(self.txn, on, Some(extension.about)).await
+        let on = ObjectAddress::Extension(extension.oid, namespace);
+        self.db.catalog.comment(self.txn, on, Some(extension.description)).await
     }
 
     /// Executes ALTER EXTENSION, which changes nothing: each extension has one version, and its contents are built in.
@@ -65,10 +71,11 @@ impl Ddl<'_> {
     pub(super) async fn drop_extensions(&mut self, drop: &Drop) -> SqlResult<&'static str> {
         for object in &drop.objects {
             let ObjectReference::Name(name) = object else { continue };
-            let made = Extension::named(name.name()).and_then(|of| self.view().extension_made(of));
+            let made =
+                Extension::named(name.name()).and_then(|of| self.view().installed_extension_address(of));
             match made {
                 Some(on) => self.db.catalog.comment(self.txn, on, None).await?,
-                None => self.skip_or(missing(name.name()), drop.if_exists)?,
+                None => self.skip_or_fail(missing(name.name()), drop.if_exists)?,
             }
         }
         Ok("DROP EXTENSION")

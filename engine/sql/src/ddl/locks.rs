@@ -12,13 +12,14 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogView, Object, PartitionBound, TableInfo, concurrent_ddl, is_concurrent_ddl, system_tables,
+    CatalogSnapshot, DependencyTarget, PartitionBound, TableInfo, concurrent_ddl, is_concurrent_ddl,
+    system_tables,
 };
 use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{LockWait, RowLock, TableLock, Transaction, TxnError};
 use sextant_values::SqlResult;
 
-use super::{Ddl, Given};
+use super::{Ddl, DdlInput};
 
 /// A role is locked as a row of `pg_authid`, whose locks all databases share. This bit keeps the lock key distinct from real row
 /// IDs.
@@ -26,7 +27,7 @@ const ROLE_ROWS: u64 = 1 << 62;
 
 /// The state of the catalog at the start of one attempt to run a DDL statement.
 #[derive(Clone, Copy)]
-pub(super) struct Attempt {
+pub(super) struct DdlAttempt {
     /// The version of the committed catalog.
     version: u64,
     /// The number of catalog changes that the transaction had already made.
@@ -38,18 +39,18 @@ pub(super) async fn run_attempts(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     txn: &mut Transaction,
-    given: Given<'_>,
+    given: DdlInput<'_>,
     notices: &mut Vec<Notice>,
 ) -> SqlResult<Cow<'static, str>> {
     let (savepoint, told) = (txn.set_savepoint(), notices.len());
     loop {
         let attempt =
-            Attempt { version: db.catalog.committed_version(), changes: db.catalog.changes_made(txn) };
+            DdlAttempt { version: db.catalog.committed_version(), changes: db.catalog.changes_made(txn) };
         let before = db.catalog.view(Some(txn));
-        let Given { statement, source, params } = given;
+        let DdlInput { statement, source, params } = given;
         let mut ddl = Ddl { source, params, attempt: Some(attempt), ..Ddl::new(db, ctx, txn, notices) };
         let result = match Box::pin(ddl.run(statement)).await {
-            Ok(tag) => ddl.lock_concerned(attempt, &before).await.map(|()| tag),
+            Ok(tag) => ddl.lock_affected_objects(attempt, &before).await.map(|()| tag),
             failed => failed,
         };
         match result {
@@ -68,7 +69,7 @@ pub(super) async fn run_attempts(
 
 impl Ddl<'_> {
     /// Whether other DDL has committed since this attempt began.
-    fn is_overtaken(&self) -> bool {
+    fn has_concurrent_ddl(&self) -> bool {
         self.attempt.is_some_and(|attempt| attempt.version != self.db.catalog.committed_version())
     }
 
@@ -84,7 +85,7 @@ impl Ddl<'_> {
         // Do not discard completed work because of concurrent DDL that held no conflicting lock.
         let is_unchanged =
             self.attempt.is_some_and(|at| at.changes == self.db.catalog.changes_made(self.txn));
-        if self.txn.locks_taken() > held && (has_waited || is_unchanged) && self.is_overtaken() {
+        if self.txn.locks_taken() > held && (has_waited || is_unchanged) && self.has_concurrent_ddl() {
             return Err(concurrent_ddl());
         }
         self.txn.begin_statement();
@@ -110,7 +111,7 @@ impl Ddl<'_> {
 
     /// Locks a table and its partitions, which hold its rows, but not its inheritance children.
     pub(super) async fn lock_with_partitions(&mut self, table: u32, lock: TableLock) -> SqlResult<()> {
-        match self.view().is_divided(table) {
+        match self.view().is_partitioned(table) {
             true => self.lock_tree(table, lock).await,
             false => self.lock_oid(table, lock).await,
         }
@@ -128,11 +129,11 @@ impl Ddl<'_> {
     }
 
     /// Locks an object exclusively to remove it, or in a shared mode to prevent its removal.
-    async fn lock_object(&mut self, object: Object, to_remove: bool) -> SqlResult<()> {
+    async fn lock_object(&mut self, object: DependencyTarget, to_remove: bool) -> SqlResult<()> {
         match object {
-            Object::Local(oid) if to_remove => self.lock_oid(oid, TableLock::AccessExclusive).await,
-            Object::Local(oid) => self.lock_oid(oid, TableLock::AccessShare).await,
-            Object::Role(oid) => {
+            DependencyTarget::Local(oid) if to_remove => self.lock_oid(oid, TableLock::AccessExclusive).await,
+            DependencyTarget::Local(oid) => self.lock_oid(oid, TableLock::AccessShare).await,
+            DependencyTarget::Role(oid) => {
                 let lock = if to_remove { RowLock::Update } else { RowLock::KeyShare };
                 let row = ROLE_ROWS | u64::from(oid);
                 Ok(self.txn.lock_row_key(system_tables::PG_AUTHID.oid, row, lock, LockWait::Block).await?)
@@ -141,15 +142,23 @@ impl Ddl<'_> {
     }
 
     /// Locks an object that is about to be removed. Call this before searching for its dependents.
-    pub(super) async fn lock_to_remove(&mut self, object: Object) -> SqlResult<()> {
+    pub(super) async fn lock_to_remove(&mut self, object: DependencyTarget) -> SqlResult<()> {
         let held = self.txn.locks_taken();
         self.lock_object(object, true).await?;
-        if self.txn.locks_taken() > held && self.is_overtaken() { Err(concurrent_ddl()) } else { Ok(()) }
+        if self.txn.locks_taken() > held && self.has_concurrent_ddl() {
+            Err(concurrent_ddl())
+        } else {
+            Ok(())
+        }
     }
 
     /// Locks the objects that the attempt removed or now depends on. This is the last step of an attempt.
-    async fn lock_concerned(&mut self, attempt: Attempt, before: &CatalogView) -> SqlResult<()> {
-        let concerned = self.db.catalog.concerned(self.txn, attempt.changes, before);
+    async fn lock_affected_objects(
+        &mut self,
+        attempt: DdlAttempt,
+        before: &CatalogSnapshot,
+    ) -> SqlResult<()> {
+        let concerned = self.db.catalog.ddl_dependencies(self.txn, attempt.changes, before);
         let held = self.txn.locks_taken();
         for object in concerned.removed.iter().filter(|object| before.has(**object)) {
             self.lock_object(*object, true).await?;
@@ -160,7 +169,7 @@ impl Ddl<'_> {
         }
         let view = self.view();
         let lacks_needed = concerned.needed.iter().any(|object| !view.has(*object));
-        if (may_have_dependents || lacks_needed) && self.is_overtaken() {
+        if (may_have_dependents || lacks_needed) && self.has_concurrent_ddl() {
             Err(concurrent_ddl())
         } else {
             Ok(())

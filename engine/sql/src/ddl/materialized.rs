@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    Commented, IndexInfo, Materialized, Relation, TableInfo, ViewDefinition, system_tables,
+    IndexInfo, Materialized, ObjectAddress, Relation, TableInfo, ViewDefinition, system_tables,
 };
-use sextant_executor::{Cx, Remembered, become_rows};
+use sextant_executor::{Cx, SubplanCache, refresh_concurrently};
 use sextant_parser::ast::{CreateTableAs, Persistence, Query, RefreshMaterializedView};
 use sextant_query::bind::undefined_table;
 use sextant_query::plan;
@@ -13,7 +13,7 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use super::table::create_as::{Asked, Source};
+use super::table::create_as::{BoundSource, SourceQuery};
 use super::view::refuse_locking;
 use crate::routines::plain_cx;
 use sextant_catalog::is_temporary;
@@ -28,21 +28,23 @@ impl Ddl<'_> {
         &mut self,
         create: &CreateTableAs,
         query: &Query,
-    ) -> SqlResult<(Source, Materialized)> {
+    ) -> SqlResult<(BoundSource, Materialized)> {
         if create.persistence == Persistence::Unlogged {
             return Err(unsupported("materialized views cannot be unlogged"));
         }
         refuse_locking(query)?;
-        let mut source = self.source(Asked::Kept(query)).await?;
-        if !source.before.changes.is_empty() {
+        let mut source = self.source(SourceQuery::NewView(query)).await?;
+        if !source.before.modifying_ctes.is_empty() {
             return Err(unsupported("materialized views must not use data-modifying statements in WITH"));
         }
         let view = self.view();
         if source.tables.iter().any(|(oid, _)| is_temporary(&view, *oid)) {
             return Err(unsupported("materialized views must not use temporary tables or views"));
         }
-        let definition =
-            ViewDefinition::new(&self.spellings.respelled(query), std::mem::take(&mut source.meant))?;
+        let definition = ViewDefinition::new(
+            &self.spellings.with_normalized_literals(query),
+            std::mem::take(&mut source.resolved_names),
+        )?;
         Ok((source, Materialized { definition: Arc::new(definition), populated: create.with_data }))
     }
 
@@ -64,11 +66,11 @@ impl Ddl<'_> {
         let table = self.lock(&refresh.name, lock).await?;
         // Run as the view's owner, so that functions called by its query get only the owner's privileges.
         let mut ctx = self.ctx.clone();
-        let owner = self.view().owner_of(Commented::Relation(table.oid, 0));
+        let owner = self.view().owner_of(ObjectAddress::Relation(table.oid, 0));
         ctx.change(|session| session.role = owner);
-        let (db, source, params, alone) = (self.db, self.source, self.params, self.alone);
+        let (db, source, params, alone) = (self.db, self.source, self.params, self.only);
         let (txn, notices, attempt) = (&mut *self.txn, &mut *self.notices, self.attempt);
-        Ddl { source, params, alone, attempt, ..Ddl::new(db, &ctx, txn, notices) }
+        Ddl { source, params, only: alone, attempt, ..Ddl::new(db, &ctx, txn, notices) }
             .refresh_table(refresh, table)
             .await
     }
@@ -83,14 +85,14 @@ impl Ddl<'_> {
         };
         if refresh.concurrently {
             let key = key_to_refresh_by(&table, of.populated)?;
-            let source = self.source(Asked::View(&view)).await?;
-            return self.refresh_beside_readers(&table, &key, source).await;
+            let source = self.source(SourceQuery::View(&view)).await?;
+            return self.refresh_concurrently(&table, &key, source).await;
         }
         let mut changed = TableInfo::clone(&table);
         changed.materialized = Some(Materialized { populated: refresh.with_data, ..of });
         let changed = self.db.catalog.empty_copy(self.txn, &table, changed).await?;
         if refresh.with_data {
-            let source = self.source(Asked::View(&view)).await?;
+            let source = self.source(SourceQuery::View(&view)).await?;
             // As in PostgreSQL, older snapshots see the new rows.
             let classes = self.view().table(system_tables::PG_CLASS.oid).map(|classes| classes.store.clone());
             let store = changed.store.frozen(classes.as_ref().unwrap_or(&table.store)).await?;
@@ -101,20 +103,20 @@ impl Ddl<'_> {
         self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
 
-    async fn refresh_beside_readers(
+    async fn refresh_concurrently(
         &mut self,
         table: &Arc<TableInfo>,
         key: &IndexInfo,
-        source: Source,
+        source: BoundSource,
     ) -> SqlResult<()> {
         let plan = plan::plan(source.rel, self.ctx.paths().rewrites);
         let snapshot = self.txn.snapshot();
-        let remembered = Remembered::default();
+        let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-        let mut cx = Cx { remembered: Some(&remembered), ..plain };
+        let mut cx = Cx { subplan_cache: Some(&remembered), ..plain };
         let answers = source.before.run(&mut cx, None).await?;
-        let mut cx = Cx { subqueries: &answers, ..cx.part() };
-        become_rows(table, key, &plan, &mut cx).await
+        let mut cx = Cx { subqueries: &answers, ..cx.reborrow() };
+        refresh_concurrently(table, key, &plan, &mut cx).await
     }
 }
 

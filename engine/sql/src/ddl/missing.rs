@@ -23,13 +23,13 @@ impl Ddl<'_> {
     pub(super) fn drop_missing(&mut self, drop: &Drop) -> SqlResult<&'static str> {
         for object in &drop.objects {
             let error = self.missing(drop.kind, object)?;
-            self.skip_or(error, drop.if_exists)?;
+            self.skip_or_fail(error, drop.if_exists)?;
         }
         Ok(tag(drop.kind))
     }
 
     /// Returns `error`, or turns it into a "skipping" notice if `skip` is set.
-    pub(super) fn skip_or(&mut self, error: SqlError, skip: bool) -> SqlResult<()> {
+    pub(super) fn skip_or_fail(&mut self, error: SqlError, skip: bool) -> SqlResult<()> {
         if !skip {
             return Err(error);
         }
@@ -44,7 +44,7 @@ impl Ddl<'_> {
             return Err(error);
         }
         // PostgreSQL's notice says "relation" where its error says "table".
-        self.skip_or(
+        self.skip_or_fail(
             SqlError::new(error.sqlstate, error.message.replacen("\" for table \"", "\" for relation \"", 1)),
             true,
         )
@@ -58,7 +58,7 @@ impl Ddl<'_> {
                     ObjectKind::ForeignTable => sqlstate::UNDEFINED_TABLE,
                     _ => sqlstate::UNDEFINED_OBJECT,
                 };
-                let shown = identifiers::shown(name);
+                let shown = identifiers::display_name(name);
                 let encoding = if kind == ObjectKind::Collation { " for encoding \"UTF8\"" } else { "" };
                 SqlError::new(code, format!("{} \"{shown}\"{encoding} does not exist", word(kind)))
             }
@@ -67,7 +67,7 @@ impl Ddl<'_> {
             ObjectReference::Using(name, method) => undefined(format!(
                 "{} \"{}\" does not exist for access method \"{method}\"",
                 word(kind),
-                identifiers::shown(name)
+                identifiers::display_name(name)
             )),
             ObjectReference::Cast(from, to) => {
                 let (from, to) = (self.type_shown(from)?, self.type_shown(to)?);
@@ -82,7 +82,7 @@ impl Ddl<'_> {
         kind: ObjectKind,
         signature: &FunctionSignature,
     ) -> SqlResult<SqlError> {
-        let name = identifiers::shown(&signature.name);
+        let name = identifiers::display_name(&signature.name);
         let Some(args) = signature.input_types() else {
             let message = format!("could not find a {} named \"{name}\"", word(kind));
             return Ok(SqlError::new(sqlstate::UNDEFINED_FUNCTION, message));
@@ -107,7 +107,7 @@ impl Ddl<'_> {
 
     fn type_shown(&mut self, name: &TypeName) -> SqlResult<String> {
         let binder = self.binder()?;
-        Ok(binder.shown(binder.type_named(name)?.ty))
+        Ok(binder.type_display_name(binder.type_named(name)?.ty))
     }
 }
 

@@ -55,20 +55,20 @@ pub(crate) use index::concurrent::{create_concurrently, drop_concurrently};
 pub use index::reindex::{reindex, reindex_all};
 pub use index::reindex_concurrently::reindex_concurrently;
 pub(crate) use routine::body::check_sql_body;
-use sextant_catalog::deferred::Deferred;
-use sextant_catalog::stored_expr::Spellings;
-use sextant_catalog::{CatalogView, Commented, Relation, TableInfo, identifiers};
+use sextant_catalog::deferred::DeferredChecks;
+use sextant_catalog::stored_expr::BinderResolutions;
+use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo, identifiers};
 use sextant_parser::ast::{ObjectName, Statement};
-use sextant_query::bind::{Binder, Use, Variables, find_relation, undefined_table};
+use sextant_query::bind::{Binder, VariableUse, Variables, find_relation, undefined_table};
 use sextant_query::session::audit;
 use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
-pub(crate) use table::temporary::{before_commit, drop_leftovers};
+pub(crate) use table::temporary::{before_commit, drop_orphaned_temp_schemas};
 pub use table::temporary::{drop_temporary, has_temporary};
 
-use self::locks::{Attempt, run_attempts};
+use self::locks::{DdlAttempt, run_attempts};
 
 /// The execution context of one DDL statement.
 struct Ddl<'a> {
@@ -80,11 +80,11 @@ struct Ddl<'a> {
     source: &'a str,
     params: Params<'a>,
     /// Whether ONLY was specified, which leaves the table's partitions unchanged.
-    alone: bool,
+    only: bool,
     /// The interpretation of the date and time literals in `source`.
-    spellings: Spellings,
+    spellings: BinderResolutions,
     /// The current attempt, or `None` if the statement cannot be retried.
-    attempt: Option<Attempt>,
+    attempt: Option<DdlAttempt>,
 }
 
 impl<'a> Ddl<'a> {
@@ -102,8 +102,8 @@ impl<'a> Ddl<'a> {
             notices,
             source: "",
             params: Params::default(),
-            alone: false,
-            spellings: Spellings::default(),
+            only: false,
+            spellings: BinderResolutions::default(),
             attempt: None,
         }
     }
@@ -111,7 +111,7 @@ impl<'a> Ddl<'a> {
 
 /// A DDL statement with its source text and parameters.
 #[derive(Clone, Copy)]
-pub(crate) struct Given<'a> {
+pub(crate) struct DdlInput<'a> {
     pub(crate) statement: &'a Statement,
     pub(crate) source: &'a str,
     pub(crate) params: Params<'a>,
@@ -125,7 +125,7 @@ pub(crate) struct Params<'a> {
     /// The variables of the routine that runs the statement.
     pub(crate) variables: Option<&'a Arc<Variables>>,
     /// The routine variable that each parameter refers to.
-    pub(crate) used: &'a [Use],
+    pub(crate) used: &'a [VariableUse],
 }
 
 /// Runs a DDL statement and returns its command tag.
@@ -133,13 +133,13 @@ pub(crate) fn run<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,
-    given: Given<'a>,
+    given: DdlInput<'a>,
     notices: &'a mut Vec<Notice>,
 ) -> BoxFuture<'a, SqlResult<Cow<'static, str>>> {
     // The future is boxed because DDL statements can contain other statements.
     Box::pin(async move {
         let noted = audit::begin(db, ctx, txn, given.statement);
-        let done = run_watched(db, ctx, txn, given, notices).await;
+        let done = run_with_event_triggers(db, ctx, txn, given, notices).await;
         if let Some(number) = noted {
             audit::end(txn, number, &done);
         }
@@ -148,21 +148,21 @@ pub(crate) fn run<'a>(
 }
 
 /// Runs a subcommand of another DDL statement, without firing event triggers for it separately.
-fn run_part<'a>(
+fn run_subcommand<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,
-    given: Given<'a>,
+    given: DdlInput<'a>,
     notices: &'a mut Vec<Notice>,
 ) -> BoxFuture<'a, SqlResult<Cow<'static, str>>> {
     Box::pin(run_attempts(db, ctx, txn, given, notices))
 }
 
-async fn run_watched(
+async fn run_with_event_triggers(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     txn: &mut Transaction,
-    given: Given<'_>,
+    given: DdlInput<'_>,
     notices: &mut Vec<Notice>,
 ) -> SqlResult<Cow<'static, str>> {
     let watched = event_trigger::begin(db, ctx, txn, given.statement).await?;
@@ -176,12 +176,12 @@ async fn run_watched(
 impl Ddl<'_> {
     /// Dispatches a statement and returns its command tag.
     async fn run(&mut self, statement: &Statement) -> SqlResult<Cow<'static, str>> {
-        self.alone = match statement {
+        self.only = match statement {
             Statement::AlterTable(alter) => alter.table.only,
             Statement::CreateIndex(create) => create.table.only,
             _ => false,
         };
-        self.db.catalog.make_as(self.txn, self.ctx.role());
+        self.db.catalog.set_creating_role(self.txn, self.ctx.role());
         let tag = match statement {
             Statement::CreateTableAs(create) => return self.create_table_as(create).await,
             Statement::CreateTable(create) => self.create_table(create).await.map(|()| "CREATE TABLE"),
@@ -258,7 +258,7 @@ impl Ddl<'_> {
             Statement::AlterCompositeType(alter) => self.alter_composite(alter).await.map(|()| "ALTER TYPE"),
             Statement::Grant(grant) => self.grant(grant).await,
             Statement::AlterDefaultPrivileges(alter) => {
-                self.grant_later(alter).await.map(|()| "ALTER DEFAULT PRIVILEGES")
+                self.alter_default_privileges(alter).await.map(|()| "ALTER DEFAULT PRIVILEGES")
             }
             Statement::ReassignOwned(reassign) => {
                 self.reassign_owned(reassign).await.map(|()| "REASSIGN OWNED")
@@ -270,7 +270,7 @@ impl Ddl<'_> {
         tag.map(Cow::Borrowed)
     }
 
-    fn view(&mut self) -> Arc<CatalogView> {
+    fn view(&mut self) -> Arc<CatalogSnapshot> {
         self.db.catalog.view(Some(self.txn))
     }
 
@@ -281,7 +281,7 @@ impl Ddl<'_> {
     /// Returns a binder for the expressions in a definition.
     fn binder(&mut self) -> SqlResult<Binder<'_>> {
         let view = self.view();
-        let mut binder = Binder::new(self.db, self.ctx, view, &[])?.of_text(self.source);
+        let mut binder = Binder::new(self.db, self.ctx, view, &[])?.with_source(self.source);
         binder.params = self.params.types.iter().copied().map(Some).collect();
         binder.spellings = Some(self.spellings.clone());
         Ok(binder)
@@ -289,7 +289,7 @@ impl Ddl<'_> {
 
     /// Resolves the schema in which to create an object and checks the CREATE privilege. Returns the schema's OID and the
     /// unqualified name.
-    fn place(&mut self, name: &ObjectName) -> SqlResult<(u32, String)> {
+    fn creation_namespace(&mut self, name: &ObjectName) -> SqlResult<(u32, String)> {
         let view = self.view();
         let (schema, name) = (name.schema(), name.name());
         let namespace = match schema {
@@ -329,11 +329,12 @@ impl Ddl<'_> {
 
     /// Locks a table that the current role must own, and returns its definition as of after the lock was granted.
     async fn lock(&mut self, name: &ObjectName, lock: TableLock) -> SqlResult<Arc<TableInfo>> {
-        self.lock_if(name, lock, |ddl, table| ddl.must_own(Commented::Relation(table.oid, 0))).await
+        self.lock_with_check(name, lock, |ddl, table| ddl.must_own(ObjectAddress::Relation(table.oid, 0)))
+            .await
     }
 
     /// Locks a table and returns its current definition. The permission check `ask` runs both before and after locking.
-    async fn lock_if(
+    async fn lock_with_check(
         &mut self,
         name: &ObjectName,
         lock: TableLock,
@@ -365,7 +366,7 @@ impl Ddl<'_> {
     /// Generates an unused name for an index, constraint or sequence: `t_a_key`, `t_a_key1` and so on.
     fn free_name(&mut self, namespace: u32, table: &str, columns: &str, label: &str) -> String {
         let view = self.view();
-        let mut names = identifiers::made_up(table, columns, label);
+        let mut names = identifiers::generated_names(table, columns, label);
         names.find(|name| view.find(namespace, name).is_none()).unwrap_or_default()
     }
 
@@ -374,14 +375,14 @@ impl Ddl<'_> {
         let view = self.view();
         let is_free =
             |name: &String| !table.has_constraint(name) && view.find(table.namespace, name).is_none();
-        identifiers::made_up(&table.name, columns, label).find(is_free).unwrap_or_default()
+        identifiers::generated_names(&table.name, columns, label).find(is_free).unwrap_or_default()
     }
 }
 
 /// Rejects a change to a table that has pending deferred checks or trigger events.
 fn refuse_pending(what: &str, table: &TableInfo, txn: &Transaction) -> SqlResult<()> {
-    match txn.attached::<Deferred>() {
-        Some(deferred) if deferred.concerns(table.oid) => {
+    match txn.attached::<DeferredChecks>() {
+        Some(deferred) if deferred.has_pending_checks(table.oid) => {
             let message = format!("cannot {what} \"{}\" because it has pending trigger events", table.name);
             Err(SqlError::new(sqlstate::OBJECT_IN_USE, message))
         }

@@ -44,14 +44,14 @@ pub(super) fn name_of(object: &ObjectReference) -> SqlResult<&ObjectName> {
 }
 
 /// Returns a wrong-object-type error such as `"t" is not an index`.
-pub(super) fn not_a(relation: &Relation, kind: ObjectKind) -> SqlError {
+pub(super) fn wrong_kind_error(relation: &Relation, kind: ObjectKind) -> SqlError {
     let article = if kind == ObjectKind::Index { "an" } else { "a" };
     let message = format!("\"{}\" is not {article} {}", relation.name().1, kind.words().to_lowercase());
     SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
 }
 
 /// Whether an ALTER statement for `kind` accepts this relation. ALTER TABLE accepts every relation.
-pub(super) fn takes(kind: ObjectKind, relation: &Relation) -> bool {
+pub(super) fn kind_accepts(kind: ObjectKind, relation: &Relation) -> bool {
     if let Relation::Table(table) = relation {
         return match kind {
             ObjectKind::MaterializedView => table.materialized.is_some(),
@@ -69,15 +69,15 @@ pub(super) fn takes(kind: ObjectKind, relation: &Relation) -> bool {
 
 impl Ddl<'_> {
     /// Resolves the relation that an ALTER statement names. Returns `None` if it is missing and `if_exists` is set.
-    pub(super) fn meant(
+    pub(super) fn resolve_relation(
         &mut self,
         kind: ObjectKind,
         name: &ObjectName,
         if_exists: bool,
     ) -> SqlResult<Option<Relation>> {
         match self.find(name)? {
-            Some(found) if takes(kind, &found) => Ok(Some(found)),
-            Some(other) => Err(not_a(&other, kind)),
+            Some(found) if kind_accepts(kind, &found) => Ok(Some(found)),
+            Some(other) => Err(wrong_kind_error(&other, kind)),
             None if if_exists => {
                 self.skip_missing(name);
                 Ok(None)
@@ -91,7 +91,7 @@ impl Ddl<'_> {
         let tag = tag(rename.of)?;
         match &rename.object {
             ObjectReference::Function(signature) => {
-                let routine = self.routine_there(rename.of, signature)?;
+                let routine = self.require_owned_routine(rename.of, signature)?;
                 self.move_routine(&routine, routine.namespace, &rename.new_name).await?;
                 return Ok(tag);
             }
@@ -123,7 +123,9 @@ impl Ddl<'_> {
             (ObjectKind::Role, _) => self.rename_role(object.name(), to).await?,
             (ObjectKind::Collation, _) => self.move_collation(object, None, Some(to)).await?,
             (kind, part) => {
-                let Some(relation) = self.meant(kind, object, rename.if_exists)? else { return Ok(tag) };
+                let Some(relation) = self.resolve_relation(kind, object, rename.if_exists)? else {
+                    return Ok(tag);
+                };
                 match (relation, rename.kind, part) {
                     (Relation::Table(table), ObjectKind::Column, Some(_)) if table.of_type != 0 => {
                         let message = "cannot rename column of typed table";
@@ -148,7 +150,7 @@ impl Ddl<'_> {
                             self.rename_view(&view, to).await?;
                         }
                     }
-                    (other, ..) => return Err(not_a(&other, ObjectKind::Table)),
+                    (other, ..) => return Err(wrong_kind_error(&other, ObjectKind::Table)),
                 }
             }
         }
@@ -159,8 +161,8 @@ impl Ddl<'_> {
     pub(super) async fn set_schema(&mut self, set: &SetSchema) -> SqlResult<&'static str> {
         let tag = tag(set.kind)?;
         let routine = match &set.object {
-            ObjectReference::Function(signature) => Some(self.routine_there(set.kind, signature)?),
-            ObjectReference::Operator(signature) => Some(self.operator_there(signature)?),
+            ObjectReference::Function(signature) => Some(self.require_owned_routine(set.kind, signature)?),
+            ObjectReference::Operator(signature) => Some(self.require_owned_operator(signature)?),
             _ => None,
         };
         if let Some(routine) = routine {
@@ -180,7 +182,7 @@ impl Ddl<'_> {
             self.move_collation(name, Some(&set.schema), None).await?;
             return Ok(tag);
         }
-        if let Some(relation) = self.meant(set.kind, name, set.if_exists)? {
+        if let Some(relation) = self.resolve_relation(set.kind, name, set.if_exists)? {
             self.move_relation(name, &relation, &set.schema).await?;
         }
         Ok(tag)

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    Commented, PolicyCommand as Command, PolicyCondition, PolicyInfo, RowSecurity, TableInfo,
+    ObjectAddress, PolicyCommand as Command, PolicyCondition, PolicyInfo, RowSecurity, TableInfo,
     policy_condition,
 };
 use sextant_parser::ast::{AlterPolicy, CreatePolicy, Drop, Expr, ObjectName, ObjectReference, RoleName};
@@ -12,7 +12,7 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use super::cascade::others_depend;
+use super::cascade::dependent_objects_error;
 
 fn missing(name: &str, table: &str) -> SqlError {
     let message = format!("policy \"{name}\" for table \"{table}\" does not exist");
@@ -23,7 +23,7 @@ impl Ddl<'_> {
     /// Returns the OIDs of the roles that a policy applies to. PUBLIC is OID 0.
     fn policy_roles(&mut self, roles: &[RoleName]) -> SqlResult<Vec<u32>> {
         if !roles.contains(&RoleName::Public) {
-            let mut oids = self.roles_meant(roles)?;
+            let mut oids = self.resolve_roles(roles)?;
             oids.sort_unstable();
             oids.dedup();
             return Ok(oids);
@@ -126,7 +126,7 @@ impl Ddl<'_> {
             let ObjectReference::On { name, relation } = object else { continue };
             if let Some(found) = self.find(relation)? {
                 // A nonzero column number makes the error say "relation" instead of "table".
-                self.must_own(Commented::Relation(found.oid(), 1))?;
+                self.must_own(ObjectAddress::Relation(found.oid(), 1))?;
             }
             match self.policy_on(name, relation).await {
                 Ok((_, policy)) => self.db.catalog.drop_policy(self.txn, policy.oid).await?,
@@ -137,11 +137,11 @@ impl Ddl<'_> {
     }
 
     /// Resolves the target of COMMENT ON POLICY.
-    pub(super) fn policy_commented(&mut self, name: &str, on: &ObjectName) -> SqlResult<Commented> {
+    pub(super) fn policy_commented(&mut self, name: &str, on: &ObjectName) -> SqlResult<ObjectAddress> {
         let found = self.find(on)?.ok_or_else(|| sextant_query::bind::undefined_table(on))?;
         let view = self.view();
         let policy = view.policies_on(found.oid()).iter().find(|policy| policy.name == name);
-        policy.map(|policy| Commented::Policy(policy.oid)).ok_or_else(|| missing(name, found.name().1))
+        policy.map(|policy| ObjectAddress::Policy(policy.oid)).ok_or_else(|| missing(name, found.name().1))
     }
 
     /// Executes ENABLE, DISABLE, FORCE and NO FORCE ROW LEVEL SECURITY.
@@ -161,7 +161,7 @@ impl Ddl<'_> {
 
     /// Drops the policies that depend on a dropped relation or column (0-based), or fails with 2BP01 without `cascade`. `what`
     /// describes the dropped object. Ignores the policies of tables that are dropped too, including those in `along`.
-    pub(super) async fn release_policies(
+    pub(super) async fn drop_dependent_policies(
         &mut self,
         (oid, column): (u32, Option<usize>),
         what: &str,
@@ -177,9 +177,12 @@ impl Ddl<'_> {
             return Ok(());
         }
         found.sort_by_key(|policy| policy.oid);
-        let shown: Vec<String> = found.iter().map(|policy| view.policy_shown(policy)).collect();
+        let shown: Vec<String> = found.iter().map(|policy| view.describe_policy(policy)).collect();
         if !cascade {
-            return Err(others_depend(what, shown.iter().map(|one| format!("{one} depends on {what}"))));
+            return Err(dependent_objects_error(
+                what,
+                shown.iter().map(|one| format!("{one} depends on {what}")),
+            ));
         }
         self.note_cascade(&shown);
         for policy in found {
@@ -193,7 +196,7 @@ impl Ddl<'_> {
     }
 
     /// Removes a role from all policies, and drops any policy that is left with no role.
-    pub(super) async fn release_role(&mut self, role: u32) -> SqlResult<()> {
+    pub(super) async fn remove_role_from_policies(&mut self, role: u32) -> SqlResult<()> {
         let view = self.view();
         for policy in view.policies().filter(|policy| policy.roles.contains(&role)) {
             let mut new = PolicyInfo::clone(policy);

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
-    Commented, Formula, IndexInfo, KeySource, PG_CATALOG, Relation, SequenceInfo, TableInfo, ViewInfo,
+    IndexExpr, IndexInfo, KeySource, ObjectAddress, PG_CATALOG, Relation, SequenceInfo, TableInfo, ViewInfo,
     stored_expr,
 };
 use sextant_parser::ast::ObjectName;
@@ -35,7 +35,7 @@ impl Ddl<'_> {
         let mut tables = vec![table];
         let mut next = 0;
         while let Some(one) = tables.get(next).cloned() {
-            for follower in self.view().followers_of(one.oid) {
+            for follower in self.view().partitions_and_children(one.oid) {
                 if only {
                     let message = format!("inherited column \"{from}\" must be renamed in child tables too");
                     return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
@@ -63,10 +63,10 @@ impl Ddl<'_> {
         }
         let mut changed = (**table).clone();
         to.clone_into(&mut changed.columns[n].name);
-        self.write_names(table, &mut changed, Renaming::Column { from, to })?;
+        self.rename_in_expressions(table, &mut changed, Renaming::Column { from, to })?;
         self.db.catalog.alter_table(self.txn, table, changed).await?;
-        self.follow_triggers(table.oid, from, to).await?;
-        self.follow_rules(table.oid, from, to).await
+        self.rename_column_in_triggers(table.oid, from, to).await?;
+        self.rename_column_in_rules(table.oid, from, to).await
     }
 
     pub(super) async fn rename_table(&mut self, table: &ObjectName, to: &str) -> SqlResult<()> {
@@ -74,7 +74,7 @@ impl Ddl<'_> {
         self.is_taken(table.namespace, to, false)?;
         let mut changed = (*table).clone();
         to.clone_into(&mut changed.name);
-        self.write_names(&table, &mut changed, Renaming::Table { from: &table.name, to })?;
+        self.rename_in_expressions(&table, &mut changed, Renaming::Table { from: &table.name, to })?;
         self.db.catalog.alter_table(self.txn, &table, changed).await?;
         Ok(())
     }
@@ -82,7 +82,7 @@ impl Ddl<'_> {
     pub(super) async fn rename_sequence(&mut self, name: &ObjectName, to: &str) -> SqlResult<()> {
         let sequence = self.lock_sequence(name).await?.ok_or_else(|| undefined_table(name))?;
         self.is_taken(sequence.namespace, to, false)?;
-        self.keep_by_number(sequence.oid).await?;
+        self.reference_sequence_by_oid(sequence.oid).await?;
         let changed = SequenceInfo { name: to.to_owned(), ..(*sequence).clone() };
         self.db.catalog.alter_sequence(self.txn, &sequence, changed).await
     }
@@ -95,7 +95,7 @@ impl Ddl<'_> {
             // Look the table up again now that the lock is held.
             let Some(table) = self.view().table(index.table).cloned() else { continue };
             super::refuse_system(&table)?;
-            self.must_own(Commented::Relation(index.oid, 0))?;
+            self.must_own(ObjectAddress::Relation(index.oid, 0))?;
             let mut changed = (*table).clone();
             let Some(own) = changed.indexes.iter_mut().find(|own| own.oid == index.oid) else { continue };
             self.is_taken(table.namespace, to, false)?;
@@ -170,7 +170,7 @@ impl Ddl<'_> {
     }
 
     async fn move_sequence(&mut self, sequence: &SequenceInfo, to: u32) -> SqlResult<()> {
-        self.keep_by_number(sequence.oid).await?;
+        self.reference_sequence_by_oid(sequence.oid).await?;
         let changed = SequenceInfo { namespace: to, ..sequence.clone() };
         self.db.catalog.alter_sequence(self.txn, sequence, changed).await
     }
@@ -195,14 +195,14 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
         // An inherited CHECK constraint has the same name in every table that has it.
-        let mut below = if gives(&table) { view.followers_of(table.oid) } else { Vec::new() };
+        let mut below = if gives(&table) { view.partitions_and_children(table.oid) } else { Vec::new() };
         self.rename_own_constraint(&table, from, to).await?;
         while let Some(follower) = below.pop() {
             let follower =
                 self.lock(&super::table::partition::name_of(&follower), TableLock::AccessExclusive).await?;
             if gives(&follower) {
                 self.rename_own_constraint(&follower, from, to).await?;
-                below.extend(self.view().followers_of(follower.oid));
+                below.extend(self.view().partitions_and_children(follower.oid));
             }
         }
         Ok(())
@@ -228,14 +228,21 @@ impl Ddl<'_> {
     }
 
     /// Substitutes a new table or column name in all stored expressions of a table.
-    fn write_names(&mut self, old: &TableInfo, changed: &mut TableInfo, what: Renaming<'_>) -> SqlResult<()> {
+    fn rename_in_expressions(
+        &mut self,
+        old: &TableInfo,
+        changed: &mut TableInfo,
+        what: Renaming<'_>,
+    ) -> SqlResult<()> {
         let (before, after) = (Scope::of_table(old, &old.name), Scope::of_table(changed, &changed.name));
         let view = self.view();
         let mut binder = self.binder()?;
         let mut write = |text: &mut String| {
             let new = rename(text, what)?;
-            let was = binder.over_row(&stored_expr::expression(text)?, &before)?;
-            if new != *text && binder.over_row(&stored_expr::expression(&new)?, &after).ok() != Some(was) {
+            let was = binder.row_expression(&stored_expr::expression(text)?, &before)?;
+            if new != *text
+                && binder.row_expression(&stored_expr::expression(&new)?, &after).ok() != Some(was)
+            {
                 return Err(SqlError::unsupported(format!(
                     "renaming an object used in the expression {text}"
                 )));
@@ -253,7 +260,7 @@ impl Ddl<'_> {
             {
                 let mut text = formula.text().to_owned();
                 write(&mut text)?;
-                *formula = Arc::new(Formula::of_text(&text, &changed.name, &changed.columns, &view)?);
+                *formula = Arc::new(IndexExpr::from_text(&text, &changed.name, &changed.columns, &view)?);
             }
         }
         for index in &mut changed.indexes {

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    Body, CacheSlot, ColumnInfo, DeclaredType, Events, Language, PG_CATALOG, Relation, RoutineInfo, RuleInfo,
-    stored_expr,
+    CacheSlot, ColumnInfo, DeclaredType, Language, PG_CATALOG, Relation, RoutineBody, RoutineInfo, RuleInfo,
+    TriggerEventSet, stored_expr,
 };
 use sextant_parser::ast::{
     Assignment, ColumnTarget, CreateRule, Drop, Expr, ExprKind, FiringState, ObjectName, ObjectReference,
@@ -12,7 +12,7 @@ use sextant_parser::ast::{
 };
 use sextant_parser::{Node, walk_expression, walk_statement};
 use sextant_query::bind::rule_variables;
-use sextant_query::rewrite::spelled_out;
+use sextant_query::rewrite::expand_rule_stars;
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
@@ -28,7 +28,8 @@ fn unsupported(message: &str) -> SqlError {
 
 /// Renames a column of `table` in a rule action, wherever a reference unambiguously refers to that column.
 fn renamed(mut action: Statement, table: u32, from: &str, to: &str) -> Statement {
-    let is_it = |name: &ObjectName| name.schema().and_then(stored_expr::relation_of_schema) == Some(table);
+    let is_it =
+        |name: &ObjectName| name.schema().and_then(stored_expr::relation_oid_in_schema) == Some(table);
     let (mut called, mut relations) = (Vec::new(), 0);
     walk_statement(&mut action, &mut |node| {
         if let Node::Relation(name) = node {
@@ -78,8 +79,8 @@ fn renamed(mut action: Statement, table: u32, from: &str, to: &str) -> Statement
 
 /// Qualifies bare column names in a rule condition with `new` or `old`. In an UPDATE rule both rows exist, so bare names are
 /// ambiguous.
-fn of_row(condition: &mut Expr, event: Events, known: &[String]) -> SqlResult<()> {
-    let row = if event == Events::INSERT { "new" } else { "old" };
+fn qualify_bare_columns(condition: &mut Expr, event: TriggerEventSet, known: &[String]) -> SqlResult<()> {
+    let row = if event == TriggerEventSet::INSERT { "new" } else { "old" };
     let mut ambiguous = None;
     walk_expression(condition, &mut |node| {
         let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node else { return };
@@ -89,7 +90,7 @@ fn of_row(condition: &mut Expr, event: Events, known: &[String]) -> SqlResult<()
             names.insert(0, row.to_owned());
         }
     });
-    match ambiguous.filter(|_| event == Events::UPDATE) {
+    match ambiguous.filter(|_| event == TriggerEventSet::UPDATE) {
         None => Ok(()),
         Some(name) => {
             let message = format!("column reference \"{name}\" is ambiguous");
@@ -100,18 +101,18 @@ fn of_row(condition: &mut Expr, event: Events, known: &[String]) -> SqlResult<()
 
 impl Ddl<'_> {
     /// Renames a column in the actions of all rules. Fails with 0A000 if a reference cannot be rewritten reliably.
-    pub(super) async fn follow_rules(&mut self, table: u32, from: &str, to: &str) -> SqlResult<()> {
+    pub(super) async fn rename_column_in_rules(&mut self, table: u32, from: &str, to: &str) -> SqlResult<()> {
         let view = self.view();
         for routine in view.rules() {
             let Some(rule) = routine.rule() else { continue };
             let mut actions = rule.actions.clone();
-            for text in actions.iter_mut().filter(|action| stored_expr::names_relation(action, table)) {
+            for text in actions.iter_mut().filter(|action| stored_expr::references_relation(action, table)) {
                 let action = stored_expr::statement(text)?;
-                if self.binder()?.check_action(&action, rule_variables(rule, &view)).is_ok() {
+                if self.binder()?.check_rule_action(&action, rule_variables(rule, &view)).is_ok() {
                     continue;
                 }
                 let action = renamed(action, table, from, to);
-                if self.binder()?.check_action(&action, rule_variables(rule, &view)).is_err() {
+                if self.binder()?.check_rule_action(&action, rule_variables(rule, &view)).is_err() {
                     let name = routine.rule_name();
                     let message = format!("renaming column \"{from}\", which rule \"{name}\" uses,");
                     return Err(SqlError::unsupported(message));
@@ -119,7 +120,7 @@ impl Ddl<'_> {
                 *text = action.to_string();
             }
             if actions != rule.actions {
-                let body = Body::Rule(Box::new(RuleInfo { actions, ..rule.clone() }));
+                let body = RoutineBody::Rule(Box::new(RuleInfo { actions, ..rule.clone() }));
                 let changed = RoutineInfo { body, program: CacheSlot::default(), ..(**routine).clone() };
                 self.db.catalog.alter_routine(self.txn, changed).await?;
             }
@@ -129,12 +130,12 @@ impl Ddl<'_> {
 
     pub(super) async fn create_rule(&mut self, create: &CreateRule) -> SqlResult<()> {
         let event = match create.event.as_str() {
-            "insert" => Events::INSERT,
-            "update" => Events::UPDATE,
-            "delete" => Events::DELETE,
+            "insert" => TriggerEventSet::INSERT,
+            "update" => TriggerEventSet::UPDATE,
+            "delete" => TriggerEventSet::DELETE,
             _ => return Err(SqlError::unsupported("CREATE RULE ON SELECT").hint("Use CREATE VIEW.")),
         };
-        let relation = self.triggered(&create.table, false).await?;
+        let relation = self.lock_trigger_relation(&create.table, false).await?;
         if create.name == "_RETURN" {
             let message =
                 format!("non-view rule for \"{}\" must not be named \"_RETURN\"", relation.name().1);
@@ -173,20 +174,20 @@ impl Ddl<'_> {
             let mut condition = condition.clone();
             match self.binder()?.check_rule_condition(&condition, rows.clone()) {
                 Err(error) if error.sqlstate == sqlstate::UNDEFINED_COLUMN => {
-                    of_row(&mut condition, event, &rule.known)?;
+                    qualify_bare_columns(&mut condition, event, &rule.known)?;
                     self.binder()?.check_rule_condition(&condition, rows.clone())?;
                 }
                 checked => checked?,
             }
-            rule.condition = Some(self.binder()?.kept_text(&condition)?);
+            rule.condition = Some(self.binder()?.stored_expr_text(&condition)?);
         }
         let mut returning = false;
         for action in &create.actions {
-            let mut action = spelled_out(action, &rule.known);
+            let mut action = expand_rule_stars(action, &rule.known);
             refuse_rows(event, |visit| walk_statement(&mut action.clone(), visit))?;
-            self.binder()?.check_action(&action, rows.clone())?;
-            self.binder()?.name_columns(&mut action, rows.clone())?;
-            let spelled = self.binder()?.returning_spelled_out(&action)?;
+            self.binder()?.check_rule_action(&action, rows.clone())?;
+            self.binder()?.add_insert_column_list(&mut action, rows.clone())?;
+            let spelled = self.binder()?.expanded_returning(&action)?;
             if !spelled.is_empty() {
                 check_returning(create, spelled.len(), columns, returning)?;
                 returning = true;
@@ -197,7 +198,7 @@ impl Ddl<'_> {
                 Statement::Delete(delete) => delete.returning = spelled,
                 _ => {}
             }
-            rule.actions.push(self.binder()?.kept_statement(&action)?);
+            rule.actions.push(self.binder()?.stored_statement_text(&action)?);
         }
         let new = RoutineInfo {
             oid: old.as_ref().map_or(0, |old| old.oid),
@@ -216,7 +217,7 @@ impl Ddl<'_> {
             cost: 1.0,
             rows: 0.0,
             settings: Vec::new(),
-            body: Body::Rule(Box::new(rule)),
+            body: RoutineBody::Rule(Box::new(rule)),
             program: CacheSlot::default(),
         };
         match old {
@@ -227,7 +228,7 @@ impl Ddl<'_> {
 
     /// Returns the named rule of a relation. Fails with 42704 if it does not exist.
     pub(super) async fn rule_on(&mut self, name: &str, on: &ObjectName) -> SqlResult<Arc<RoutineInfo>> {
-        let relation = self.triggered(on, false).await?;
+        let relation = self.lock_trigger_relation(on, false).await?;
         let found = self.view().rules_on(relation.oid()).iter().find(|one| one.rule_name() == name).cloned();
         found.ok_or_else(|| {
             let message = format!("rule \"{name}\" for relation \"{}\" does not exist", relation.name().1);
@@ -272,17 +273,17 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let old = self.rule_on(name, on).await?;
         let Some(rule) = old.rule() else { return Ok(()) };
-        let rule = RuleInfo { state: super::trigger::letter(state).to_owned(), ..rule.clone() };
-        let new = RoutineInfo { body: Body::Rule(Box::new(rule)), ..RoutineInfo::clone(&old) };
+        let rule = RuleInfo { state: super::trigger::firing_state_code(state).to_owned(), ..rule.clone() };
+        let new = RoutineInfo { body: RoutineBody::Rule(Box::new(rule)), ..RoutineInfo::clone(&old) };
         self.db.catalog.alter_routine(self.txn, new).await
     }
 }
 
 /// Rejects references to OLD in an INSERT rule and to NEW in a DELETE rule.
-fn refuse_rows(event: Events, visit: impl FnOnce(&mut dyn FnMut(Node<'_>))) -> SqlResult<()> {
+fn refuse_rows(event: TriggerEventSet, visit: impl FnOnce(&mut dyn FnMut(Node<'_>))) -> SqlResult<()> {
     let missing = match event {
-        Events::INSERT => "old",
-        Events::DELETE => "new",
+        TriggerEventSet::INSERT => "old",
+        TriggerEventSet::DELETE => "new",
         _ => return Ok(()),
     };
     let mut found = false;

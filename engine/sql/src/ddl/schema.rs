@@ -1,6 +1,6 @@
 //! CREATE SCHEMA and its elements, and ALTER SCHEMA.
 
-use sextant_catalog::{Commented, PG_CATALOG, Relation, Rights};
+use sextant_catalog::{ObjectAddress, PG_CATALOG, PrivilegeSet, Relation};
 use sextant_parser::ast::{CreateSchema, ObjectName, Statement};
 use sextant_query::Notice;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -15,8 +15,9 @@ impl Ddl<'_> {
         };
         // Without a name, the schema is named after its owner.
         let view = self.view();
-        let name = create.name.clone().unwrap_or_else(|| self.ctx.role_shown(&view, owner).into_owned());
-        self.must_have(self.db.catalog.this_database(), Rights::CREATE)?;
+        let name =
+            create.name.clone().unwrap_or_else(|| self.ctx.role_display_name(&view, owner).into_owned());
+        self.require_privilege(self.db.catalog.this_database(), PrivilegeSet::CREATE)?;
         self.must_be_member(owner)?;
         refuse_name(&name)?;
         if self.view().namespace(&name).is_some() {
@@ -30,7 +31,7 @@ impl Ddl<'_> {
         // The schema and its elements are created as the schema's owner.
         let mut ctx = self.ctx.clone();
         ctx.change(|session| session.role = owner);
-        self.db.catalog.make_as(self.txn, owner);
+        self.db.catalog.set_creating_role(self.txn, owner);
         self.db.catalog.create_namespace(self.txn, &name).await?;
         if create.elements.is_empty() {
             return Ok(());
@@ -44,8 +45,8 @@ impl Ddl<'_> {
                 );
                 return Err(SqlError::new("42P15", message));
             }
-            let given = super::Given { statement: element, source: self.source, params: self.params };
-            super::run_part(self.db, &ctx, self.txn, given, self.notices).await?;
+            let given = super::DdlInput { statement: element, source: self.source, params: self.params };
+            super::run_subcommand(self.db, &ctx, self.txn, given, self.notices).await?;
         }
         Ok(())
     }
@@ -54,8 +55,8 @@ impl Ddl<'_> {
     pub(super) async fn rename_schema(&mut self, name: &str, to: &str) -> SqlResult<()> {
         let view = self.view();
         let oid = view.namespace(name).ok_or_else(|| undefined_schema(name))?;
-        self.must_own(Commented::Schema(oid))?;
-        self.must_have(self.db.catalog.this_database(), Rights::CREATE)?;
+        self.must_own(ObjectAddress::Schema(oid))?;
+        self.require_privilege(self.db.catalog.this_database(), PrivilegeSet::CREATE)?;
         refuse_name(to)?;
         if oid == PG_CATALOG {
             let message = format!("permission denied for schema {name}");
@@ -68,7 +69,7 @@ impl Ddl<'_> {
         let inside = view.relations().filter(|relation| relation.name().0 == oid);
         for relation in inside {
             if let Relation::Sequence(sequence) = relation {
-                self.keep_by_number(sequence.oid).await?;
+                self.reference_sequence_by_oid(sequence.oid).await?;
             }
         }
         self.db.catalog.rename_namespace(self.txn, name, to).await

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    Commented, NewColumn, NewSequence, Relation, SequenceInfo, TableInfo, identifiers, stored_expr,
+    NewColumn, NewSequence, ObjectAddress, Relation, SequenceInfo, TableInfo, identifiers, stored_expr,
 };
 use sextant_parser::ast::{AlterSequence, CreateSequence, ObjectName, SequenceOption};
 use sextant_query::expr::Expr;
@@ -76,7 +76,7 @@ impl<'a> Options<'a> {
     }
 
     /// Computes a sequence's parameters from these options, for a new sequence of type `ty` or for the existing sequence `old`.
-    fn apply(&self, ty: SqlType, old: Option<&SequenceInfo>) -> SqlResult<Shape> {
+    fn apply(&self, ty: SqlType, old: Option<&SequenceInfo>) -> SqlResult<SequenceParameters> {
         let ty = self.ty.unwrap_or(ty);
         let (low, high) =
             range(ty).ok_or_else(|| refused("sequence type must be smallint, integer, or bigint"))?;
@@ -117,12 +117,12 @@ impl<'a> Options<'a> {
             return Err(refused(&format!("CACHE ({cache}) must be greater than zero")));
         }
         let cycle = self.cycle.or(old.map(|old| old.cycle)).unwrap_or(false);
-        Ok(Shape { ty, start, increment, min, max, cycle, cache })
+        Ok(SequenceParameters { ty, start, increment, min, max, cycle, cache })
     }
 }
 
 /// The parameters of a sequence after defaults have been applied.
-struct Shape {
+struct SequenceParameters {
     ty: SqlType,
     start: i64,
     increment: i64,
@@ -132,9 +132,9 @@ struct Shape {
     cache: i64,
 }
 
-impl Shape {
+impl SequenceParameters {
     fn named(self, namespace: u32, name: String) -> NewSequence {
-        let Shape { ty, start, increment, min, max, cycle, cache } = self;
+        let SequenceParameters { ty, start, increment, min, max, cycle, cache } = self;
         NewSequence { namespace, name, ty, start, increment, min, max, cycle, cache }
     }
 }
@@ -160,7 +160,7 @@ fn refuse_outside(word: &str, value: i64, (min, max): (i64, i64)) -> SqlResult<(
 }
 
 /// Fails with 22023 if an identity column cannot have this type.
-pub(super) fn ask_identity(ty: SqlType) -> SqlResult<()> {
+pub(super) fn check_identity_type(ty: SqlType) -> SqlResult<()> {
     match range(ty) {
         Some(_) => Ok(()),
         None => Err(refused("identity column type must be smallint, integer, or bigint")),
@@ -169,7 +169,7 @@ pub(super) fn ask_identity(ty: SqlType) -> SqlResult<()> {
 
 impl Ddl<'_> {
     pub(super) async fn create_sequence(&mut self, create: &CreateSequence) -> SqlResult<()> {
-        let (namespace, name) = self.place_for(create.persistence, &create.name).await?;
+        let (namespace, name) = self.creation_namespace_for(create.persistence, &create.name).await?;
         if self.is_taken(namespace, &name, create.if_not_exists)? {
             return Ok(());
         }
@@ -204,7 +204,7 @@ impl Ddl<'_> {
         sequence: &SequenceInfo,
         options: &Options<'_>,
     ) -> SqlResult<()> {
-        let Shape { ty, start, increment, min, max, cycle, cache } =
+        let SequenceParameters { ty, start, increment, min, max, cycle, cache } =
             options.apply(sequence.ty, Some(sequence))?;
         let mut changed = SequenceInfo { ty, start, increment, min, max, cycle, cache, ..sequence.clone() };
         if let Some(owner) = options.owner {
@@ -237,11 +237,11 @@ impl Ddl<'_> {
                     return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
                 }
             };
-            self.must_own(Commented::Relation(found.oid, 0))?;
+            self.must_own(ObjectAddress::Relation(found.oid, 0))?;
             self.lock_oid(found.oid, TableLock::AccessExclusive).await?;
             match self.find(name)? {
                 Some(Relation::Sequence(again)) if again.oid == found.oid => {
-                    self.must_own(Commented::Relation(found.oid, 0))?;
+                    self.must_own(ObjectAddress::Relation(found.oid, 0))?;
                     return Ok(Some(again));
                 }
                 _ => {}
@@ -270,7 +270,7 @@ impl Ddl<'_> {
                 .hint("Specify OWNED BY table.column or OWNED BY NONE."));
         };
         let table = ObjectName { parts: table.to_vec(), at: column.at };
-        let table = self.lock_if(&table, TableLock::AccessShare, |_, _| Ok(())).await?;
+        let table = self.lock_with_check(&table, TableLock::AccessShare, |_, _| Ok(())).await?;
         super::refuse_materialized(&table)?;
         if table.namespace != namespace {
             let message = "sequence must be in same schema as table it is linked to";
@@ -293,10 +293,10 @@ impl Ddl<'_> {
         column: &NewColumn,
         options: &[SequenceOption],
     ) -> SqlResult<(String, Arc<SequenceInfo>)> {
-        ask_identity(column.ty)?;
+        check_identity_type(column.ty)?;
         let options = Options::of(options)?;
         let (namespace, name) = match options.name {
-            Some(name) => self.place(name)?,
+            Some(name) => self.creation_namespace(name)?,
             None => (namespace, self.free_name(namespace, table, &column.name, "seq")),
         };
         self.is_taken(namespace, &name, false)?;
@@ -306,7 +306,10 @@ impl Ddl<'_> {
     }
 
     /// Returns the columns whose default calls `nextval` on a sequence.
-    pub(super) fn drawing_from(&mut self, sequence: u32) -> SqlResult<Vec<(Arc<TableInfo>, usize)>> {
+    pub(super) fn columns_using_sequence(
+        &mut self,
+        sequence: u32,
+    ) -> SqlResult<Vec<(Arc<TableInfo>, usize)>> {
         let view = self.view();
         let mut binder = self.binder()?;
         let mut found = Vec::new();
@@ -326,10 +329,10 @@ impl Ddl<'_> {
     }
 
     /// Rewrites the defaults that refer to a sequence by name to use its OID, before the sequence is renamed or moved.
-    pub(super) async fn keep_by_number(&mut self, sequence: u32) -> SqlResult<()> {
-        for (table, n) in self.drawing_from(sequence)? {
+    pub(super) async fn reference_sequence_by_oid(&mut self, sequence: u32) -> SqlResult<()> {
+        for (table, n) in self.columns_using_sequence(sequence)? {
             let Some(text) = table.columns[n].default.clone() else { continue };
-            let by_number = self.binder()?.kept_text(&stored_expr::expression(&text)?)?;
+            let by_number = self.binder()?.stored_expr_text(&stored_expr::expression(&text)?)?;
             // Look the table up again, because an earlier iteration may have changed it.
             let Some(table) = self.view().table(table.oid).cloned() else { continue };
             if by_number != text {

@@ -1,6 +1,6 @@
 //! CREATE, ALTER and DROP STATISTICS.
 
-use sextant_catalog::{Statistics, identifiers};
+use sextant_catalog::{ExtendedStatistics, identifiers};
 use sextant_parser::ast::{CreateStatistics, Drop, ExprKind, FromItem, ObjectName, ObjectReference};
 use sextant_query::Notice;
 use sextant_query::bind::{Scope, undefined_column};
@@ -10,7 +10,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use super::Ddl;
 
 fn missing(name: &ObjectName) -> SqlError {
-    let message = format!("statistics object \"{}\" does not exist", identifiers::shown(name));
+    let message = format!("statistics object \"{}\" does not exist", identifiers::display_name(name));
     SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
 }
 
@@ -20,7 +20,7 @@ impl Ddl<'_> {
             return Err(SqlError::unsupported("only a single relation is allowed in CREATE STATISTICS"));
         };
         let table = self.lock(&relation.name, TableLock::ShareUpdateExclusive).await?;
-        let (namespace, name) = self.place(&create.name)?;
+        let (namespace, name) = self.creation_namespace(&create.name)?;
         if self.view().statistics().iter().any(|one| one.namespace == namespace && one.name == name) {
             let message = format!("statistics object \"{name}\" already exists");
             if !create.if_not_exists {
@@ -32,8 +32,8 @@ impl Ddl<'_> {
         let (mut columns, mut expressions) = (Vec::new(), Vec::new());
         for one in &create.columns {
             let ExprKind::Column(names) = &one.kind else {
-                self.binder()?.over_row(one, &Scope::of_table(&table, &table.name))?;
-                expressions.push(self.binder()?.kept_text(one)?);
+                self.binder()?.row_expression(one, &Scope::of_table(&table, &table.name))?;
+                expressions.push(self.binder()?.stored_expr_text(one)?);
                 continue;
             };
             let column = names.last().map(String::as_str).unwrap_or_default();
@@ -68,11 +68,11 @@ impl Ddl<'_> {
             kinds.push('e');
         }
         let oid = self.db.catalog.fresh_oid();
-        let made = Statistics { oid, table, namespace, name, kinds, columns, expressions };
-        self.db.catalog.comment(self.txn, made.place(), Some(&made.text())).await
+        let made = ExtendedStatistics { oid, table, namespace, name, kinds, columns, expressions };
+        self.db.catalog.comment(self.txn, made.storage_address(), Some(&made.text())).await
     }
 
-    pub(super) fn statistics_named(&mut self, name: &ObjectName) -> SqlResult<Option<Statistics>> {
+    pub(super) fn statistics_named(&mut self, name: &ObjectName) -> SqlResult<Option<ExtendedStatistics>> {
         let view = self.view();
         let namespaces: Vec<u32> = match name.schema() {
             Some(schema) => self.ctx.schema_named(&view, schema)?.into_iter().collect(),
@@ -89,7 +89,7 @@ impl Ddl<'_> {
     pub(super) fn alter_statistics(&mut self, name: &ObjectName, if_exists: bool) -> SqlResult<()> {
         match self.statistics_named(name)? {
             Some(_) => Ok(()),
-            None => self.skip_or(missing(name), if_exists),
+            None => self.skip_or_fail(missing(name), if_exists),
         }
     }
 
@@ -98,10 +98,10 @@ impl Ddl<'_> {
             let ObjectReference::Name(name) = object else { continue };
             match self.statistics_named(name)? {
                 Some(one) => {
-                    self.must_own(sextant_catalog::Commented::Relation(one.table.oid, 0))?;
-                    self.db.catalog.comment(self.txn, one.place(), None).await?;
+                    self.must_own(sextant_catalog::ObjectAddress::Relation(one.table.oid, 0))?;
+                    self.db.catalog.comment(self.txn, one.storage_address(), None).await?;
                 }
-                None => self.skip_or(missing(name), drop.if_exists)?,
+                None => self.skip_or_fail(missing(name), drop.if_exists)?,
             }
         }
         Ok("DROP STATISTICS")

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::Renaming;
 use sextant_catalog::{
-    ColumnInfo, Commented, Events, Firing, Relation, Rights, TableInfo, TriggerInfo, stored_expr,
+    ColumnInfo, ObjectAddress, PrivilegeSet, Relation, TableInfo, TriggerEventSet, TriggerFiringTime,
+    TriggerInfo, stored_expr,
 };
 use sextant_parser::ast::{
     CreateTrigger, Drop, Expr, ExprKind, FiringState, ObjectName, ObjectReference, TriggerEvent, TriggerTime,
@@ -15,7 +16,7 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use super::table::create::twice;
+use super::table::create::duplicate_column_error;
 
 fn invalid(message: &str) -> SqlError {
     SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message)
@@ -24,7 +25,11 @@ fn invalid(message: &str) -> SqlError {
 impl Ddl<'_> {
     /// Resolves and locks the relation of a trigger or rule. Requires the TRIGGER privilege if `is_new` is set, and ownership
     /// otherwise.
-    pub(super) async fn triggered(&mut self, name: &ObjectName, is_new: bool) -> SqlResult<Relation> {
+    pub(super) async fn lock_trigger_relation(
+        &mut self,
+        name: &ObjectName,
+        is_new: bool,
+    ) -> SqlResult<Relation> {
         loop {
             let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;
             if let Relation::Table(table) = &found {
@@ -35,8 +40,10 @@ impl Ddl<'_> {
                 return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
             }
             match is_new {
-                true => self.must_have(Commented::Relation(found.oid(), 0), Rights::TRIGGER)?,
-                false => self.must_own(Commented::Relation(found.oid(), 1))?,
+                true => {
+                    self.require_privilege(ObjectAddress::Relation(found.oid(), 0), PrivilegeSet::TRIGGER)?
+                }
+                false => self.must_own(ObjectAddress::Relation(found.oid(), 1))?,
             }
             self.lock_with_partitions(found.oid(), TableLock::ShareRowExclusive).await?;
             // Look the relation up again now that the lock is held.
@@ -48,11 +55,11 @@ impl Ddl<'_> {
     }
 
     pub(super) async fn create_trigger(&mut self, create: &CreateTrigger) -> SqlResult<()> {
-        let relation = self.triggered(&create.table, true).await?;
+        let relation = self.lock_trigger_relation(&create.table, true).await?;
         let time = match create.time {
-            TriggerTime::Before => Firing::Before,
-            TriggerTime::After => Firing::After,
-            TriggerTime::InsteadOf => Firing::Instead,
+            TriggerTime::Before => TriggerFiringTime::Before,
+            TriggerTime::After => TriggerFiringTime::After,
+            TriggerTime::InsteadOf => TriggerFiringTime::Instead,
         };
         let columns: Arc<[ColumnInfo]> = match &relation {
             Relation::Table(table) => table.columns.clone().into(),
@@ -61,12 +68,12 @@ impl Ddl<'_> {
         };
         check_place(create, time, &relation)?;
         let (old_table, new_table) = transition_tables(create, time, &relation)?;
-        let (mut events, mut set) = (Events::default(), Vec::new());
+        let (mut events, mut set) = (TriggerEventSet::default(), Vec::new());
         for event in &create.events {
             events.0 |= match event {
-                TriggerEvent::Insert => Events::INSERT.0,
-                TriggerEvent::Delete => Events::DELETE.0,
-                TriggerEvent::Truncate => Events::TRUNCATE.0,
+                TriggerEvent::Insert => TriggerEventSet::INSERT.0,
+                TriggerEvent::Delete => TriggerEventSet::DELETE.0,
+                TriggerEvent::Truncate => TriggerEventSet::TRUNCATE.0,
                 TriggerEvent::Update(names) => {
                     for name in names {
                         let n = columns.iter().position(|column| column.name == *name && !column.dropped);
@@ -76,17 +83,17 @@ impl Ddl<'_> {
                             SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
                         })?;
                         if set.contains(&n) {
-                            return Err(twice(name));
+                            return Err(duplicate_column_error(name));
                         }
                         set.push(n);
                     }
-                    Events::UPDATE.0
+                    TriggerEventSet::UPDATE.0
                 }
             };
         }
         let mut binder = self.binder()?;
-        let made = match SystemTrigger::named(&create.function) {
-            Some(_) if !binder.routines_called(&create.function).is_empty() => None,
+        let made = match SystemTrigger::oid_by_name(&create.function) {
+            Some(_) if !binder.routines_by_name(&create.function).is_empty() => None,
             systems => systems,
         };
         let function = match made {
@@ -99,12 +106,12 @@ impl Ddl<'_> {
                 let (mut used, width) = (Vec::new(), columns.len());
                 bound.columns(&mut used);
                 check_condition(create, events, &used, width)?;
-                Some(binder.kept_text(condition)?)
+                Some(binder.stored_expr_text(condition)?)
             }
             None => None,
         };
         if let Some(function) = &function {
-            self.may_call(function, &create.function)?;
+            self.check_execute_privilege(function, &create.function)?;
         }
         let routine = function.map(|function| function.oid).or(made).unwrap_or_default();
         let view = self.view();
@@ -137,7 +144,7 @@ impl Ddl<'_> {
 
     /// Returns the named trigger of a relation. Fails with 42704 if it does not exist.
     async fn trigger_on(&mut self, name: &str, on: &ObjectName) -> SqlResult<Arc<TriggerInfo>> {
-        let relation = self.triggered(on, false).await?;
+        let relation = self.lock_trigger_relation(on, false).await?;
         let found = self.view().triggers_on(relation.oid()).iter().find(|one| one.name == name).cloned();
         found.ok_or_else(|| missing(name, relation.name().1))
     }
@@ -155,7 +162,12 @@ impl Ddl<'_> {
     }
 
     /// Renames a column in the WHEN conditions of its table's triggers.
-    pub(super) async fn follow_triggers(&mut self, table: u32, from: &str, to: &str) -> SqlResult<()> {
+    pub(super) async fn rename_column_in_triggers(
+        &mut self,
+        table: u32,
+        from: &str,
+        to: &str,
+    ) -> SqlResult<()> {
         let view = self.view();
         for old in view.triggers_on(table) {
             let Some(text) = &old.condition else { continue };
@@ -167,7 +179,7 @@ impl Ddl<'_> {
     }
 
     /// Returns the OID and description of each trigger that uses one of `columns` in UPDATE OF or WHEN.
-    pub(super) fn triggers_naming(
+    pub(super) fn triggers_using_columns(
         &mut self,
         table: &TableInfo,
         columns: &[usize],
@@ -201,7 +213,7 @@ impl Ddl<'_> {
 }
 
 /// Returns the code for a firing state, as in `tgenabled` and `ev_enabled`.
-pub(super) fn letter(state: FiringState) -> &'static str {
+pub(super) fn firing_state_code(state: FiringState) -> &'static str {
     match state {
         FiringState::Enabled => "O",
         FiringState::Disabled => "D",
@@ -237,7 +249,7 @@ impl Ddl<'_> {
 /// Validates the REFERENCING clause and returns the names of the OLD and NEW transition tables.
 fn transition_tables(
     create: &CreateTrigger,
-    time: Firing,
+    time: TriggerFiringTime,
     relation: &Relation,
 ) -> SqlResult<(Option<String>, Option<String>)> {
     let named = |new: bool| {
@@ -251,7 +263,9 @@ fn transition_tables(
     let has = |wanted: fn(&TriggerEvent) -> bool| create.events.iter().any(wanted);
     let changes = has(|event| matches!(event, TriggerEvent::Update(_)));
     let message = match () {
-        () if time != Firing::After => "transition table name can only be specified for an AFTER trigger",
+        () if time != TriggerFiringTime::After => {
+            "transition table name can only be specified for an AFTER trigger"
+        }
         () if has(|event| matches!(event, TriggerEvent::Truncate)) => {
             "TRUNCATE triggers with transition tables are not supported"
         }
@@ -292,7 +306,7 @@ fn transition_tables(
 }
 
 /// Checks that the trigger's timing, level and events are valid for the kind of relation.
-fn check_place(create: &CreateTrigger, time: Firing, relation: &Relation) -> SqlResult<()> {
+fn check_place(create: &CreateTrigger, time: TriggerFiringTime, relation: &Relation) -> SqlResult<()> {
     let name = relation.name().1;
     let wrong = |kind: &str, detail: &str| {
         let message = format!("\"{name}\" is a {kind}");
@@ -300,10 +314,10 @@ fn check_place(create: &CreateTrigger, time: Firing, relation: &Relation) -> Sql
     };
     let truncates = create.events.contains(&TriggerEvent::Truncate);
     match relation {
-        Relation::Table(_) if time == Firing::Instead => {
+        Relation::Table(_) if time == TriggerFiringTime::Instead => {
             return wrong("table", "Tables cannot have INSTEAD OF triggers.");
         }
-        Relation::View(_) if time != Firing::Instead && create.each_row => {
+        Relation::View(_) if time != TriggerFiringTime::Instead && create.each_row => {
             return wrong("view", "Views cannot have row-level BEFORE or AFTER triggers.");
         }
         Relation::View(_) if truncates => return wrong("view", "Views cannot have TRUNCATE triggers."),
@@ -313,7 +327,7 @@ fn check_place(create: &CreateTrigger, time: Firing, relation: &Relation) -> Sql
         let message = "TRUNCATE FOR EACH ROW triggers are not supported";
         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
     }
-    if time == Firing::Instead {
+    if time == TriggerFiringTime::Instead {
         let message = match () {
             () if !create.each_row => "INSTEAD OF triggers must be FOR EACH ROW",
             () if create.condition.is_some() => "INSTEAD OF triggers cannot have WHEN conditions",
@@ -332,14 +346,19 @@ fn check_place(create: &CreateTrigger, time: Firing, relation: &Relation) -> Sql
 }
 
 /// Checks that a WHEN condition references OLD and NEW only where those rows exist.
-fn check_condition(create: &CreateTrigger, events: Events, used: &[usize], width: usize) -> SqlResult<()> {
+fn check_condition(
+    create: &CreateTrigger,
+    events: TriggerEventSet,
+    used: &[usize],
+    width: usize,
+) -> SqlResult<()> {
     if !create.each_row && !used.is_empty() {
         return Err(invalid("statement trigger's WHEN condition cannot reference column values"));
     }
-    if events.has(Events::INSERT) && used.iter().any(|n| *n < width) {
+    if events.has(TriggerEventSet::INSERT) && used.iter().any(|n| *n < width) {
         return Err(invalid("INSERT trigger's WHEN condition cannot reference OLD values"));
     }
-    if events.has(Events::DELETE) && used.iter().any(|n| *n >= width) {
+    if events.has(TriggerEventSet::DELETE) && used.iter().any(|n| *n >= width) {
         return Err(invalid("DELETE trigger's WHEN condition cannot reference NEW values"));
     }
     Ok(())

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Commented, ENABLED, ForeignKeyInfo, TableInfo, TriggerInfo};
+use sextant_catalog::{ENABLED, ForeignKeyInfo, ObjectAddress, TableInfo, TriggerInfo};
 use sextant_parser::ast::{FiringState, ObjectName, TriggerSelection};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use super::trigger::{letter, missing};
+use super::trigger::{firing_state_code, missing};
 
 impl Ddl<'_> {
     pub(super) async fn set_triggers(
@@ -17,11 +17,12 @@ impl Ddl<'_> {
         which: &TriggerSelection,
         state: FiringState,
     ) -> SqlResult<()> {
-        let (relation, state) = (self.triggered(on, false).await?, letter(state));
+        let (relation, state) = (self.lock_trigger_relation(on, false).await?, firing_state_code(state));
         let oid = relation.oid();
         let below = self.lock_partitions(oid).await?;
         let view = self.view();
-        let above = view.line_of(oid).into_iter().skip(1).flat_map(|above| view.triggers_on(above));
+        let above =
+            view.partition_ancestors(oid).into_iter().skip(1).flat_map(|above| view.triggers_on(above));
         let mut all: Vec<_> = view.triggers_on(oid).iter().chain(above.filter(|one| one.each_row)).collect();
         match (which, view.table(oid)) {
             (TriggerSelection::Name(name), _) => {
@@ -66,11 +67,15 @@ impl Ddl<'_> {
             let new = TriggerInfo { state: state.to_owned(), ..old.clone() };
             catalog.put_trigger(self.txn, new, Some(old.oid)).await?;
         } else {
-            catalog.set_state(self.txn, Commented::TriggerState(old.oid, table), state, default).await?;
+            catalog
+                .set_enabled_state(self.txn, ObjectAddress::TriggerState(old.oid, table), state, default)
+                .await?;
         }
         for part in below.iter().filter(|_| old.each_row) {
-            let state = if self.alone { before.trigger_state(old, *part) } else { state };
-            catalog.set_state(self.txn, Commented::TriggerState(old.oid, *part), state, default).await?;
+            let state = if self.only { before.trigger_state(old, *part) } else { state };
+            catalog
+                .set_enabled_state(self.txn, ObjectAddress::TriggerState(old.oid, *part), state, default)
+                .await?;
         }
         Ok(())
     }
@@ -86,9 +91,10 @@ impl Ddl<'_> {
                 format!("permission denied: \"RI_ConstraintTrigger_{end}_{}\" is a system trigger", key.oid);
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
-        let parts = below.iter().filter(|_| !self.alone).filter_map(|oid| view.table(*oid));
+        let parts = below.iter().filter(|_| !self.only).filter_map(|oid| view.table(*oid));
         for part in std::iter::once(table).chain(parts) {
-            let own = |key: &'_ Arc<ForeignKeyInfo>| part.key_from(table, key).map(|own| own.oid);
+            let own =
+                |key: &'_ Arc<ForeignKeyInfo>| part.inherited_foreign_key(table, key).map(|own| own.oid);
             for key in table
                 .foreign_keys
                 .iter()
@@ -98,7 +104,12 @@ impl Ddl<'_> {
             {
                 self.db
                     .catalog
-                    .set_state(self.txn, Commented::KeyState(key, part.oid), state, ENABLED)
+                    .set_enabled_state(
+                        self.txn,
+                        ObjectAddress::ForeignKeyState(key, part.oid),
+                        state,
+                        ENABLED,
+                    )
                     .await?;
             }
         }

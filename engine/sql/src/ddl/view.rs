@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogView, ColumnInfo, Commented, FIRST_USER_OID, Relation, ViewDefinition, ViewInfo,
+    CatalogSnapshot, ColumnInfo, FIRST_USER_OID, ObjectAddress, Relation, ViewDefinition, ViewInfo,
 };
 use sextant_parser::ast::{
     CommonTable, CreateView, Expr, ExprKind, FromItem, ObjectName, Query, QueryBody, RelationName, Select,
@@ -17,7 +17,7 @@ use sextant_values::types::ROW_OF;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::Ddl;
-use super::cascade::others_depend;
+use super::cascade::dependent_objects_error;
 use super::view_options::{check_option, view_options};
 use crate::prepare::lock_tables;
 
@@ -28,7 +28,7 @@ impl Ddl<'_> {
         let query =
             if create.recursive { Cow::Owned(recursive(create)?) } else { Cow::Borrowed(&*create.query) };
         let persistence = self.persistence_of_view(create, &query)?;
-        let (namespace, name) = self.place_for(persistence, &create.name).await?;
+        let (namespace, name) = self.creation_namespace_for(persistence, &create.name).await?;
         if self.view().find_type(namespace, &name).is_some() {
             self.refuse_type_name(namespace, &name)?;
         }
@@ -36,7 +36,7 @@ impl Ddl<'_> {
             let view = self.view();
             let version = view.version;
             let mut binder = self.binder()?;
-            binder.is_described = true;
+            binder.describe_only = true;
             let bound = binder.view_query(&query);
             let tables: Vec<(u32, TableLock)> =
                 binder.tables.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID).copied().collect();
@@ -53,15 +53,15 @@ impl Ddl<'_> {
             }
             let (bound, meant) = bound?;
             let columns = view_columns(&bound.columns, &create.columns)?;
-            let definition = ViewDefinition::new(&self.spellings.respelled(&query), meant)?;
+            let definition = ViewDefinition::new(&self.spellings.with_normalized_literals(&query), meant)?;
             if check_option(&options).is_some() {
-                self.refuse_unchecked(&columns, &definition)?;
+                self.require_auto_updatable(&columns, &definition)?;
             }
             return match old {
                 Some(Relation::View(old)) if create.or_replace => {
                     let binder = self.binder()?;
                     refuse_change(&old.columns, &columns, &|ty| match ty.is_enum() {
-                        true => binder.shown(ty),
+                        true => binder.type_display_name(ty),
                         false => ty.spelled(),
                     })?;
                     let definition = Arc::new(definition);
@@ -88,13 +88,13 @@ impl Ddl<'_> {
     pub(super) async fn lock_view(&mut self, name: &ObjectName) -> SqlResult<Option<Arc<ViewInfo>>> {
         while let Some(Relation::View(view)) = self.find(name)? {
             refuse_system_view(&view)?;
-            self.must_own(Commented::Relation(view.oid, 0))?;
+            self.must_own(ObjectAddress::Relation(view.oid, 0))?;
             self.lock_oid(view.oid, TableLock::AccessExclusive).await?;
             if let Some(Relation::View(again)) = self.find(name)?
                 && again.oid == view.oid
             {
                 self.txn.begin_statement();
-                self.must_own(Commented::Relation(view.oid, 0))?;
+                self.must_own(ObjectAddress::Relation(view.oid, 0))?;
                 return Ok(Some(again));
             }
         }
@@ -127,7 +127,7 @@ impl Ddl<'_> {
 
     /// Drops the views that depend, directly or indirectly, on a dropped object or column (0-based), or fails with 2BP01 without
     /// `cascade`. `what` describes the dropped object. Ignores the views in `along`, which the same statement drops.
-    pub(super) async fn release_views(
+    pub(super) async fn drop_dependent_views(
         &mut self,
         oid: u32,
         column: Option<usize>,
@@ -138,12 +138,12 @@ impl Ddl<'_> {
         let view = self.view();
         if let (None, Some(relation)) = (column, view.relation(oid)) {
             let (row, of) = (oid + ROW_OF, format!("type {}", relation.name().1));
-            self.release_routines(&[row], (what, &of), cascade).await?;
+            self.drop_dependent_routines(&[row], (what, &of), cascade).await?;
             if let Relation::Table(table) = relation {
-                Box::pin(self.release_rows(table, what, along, cascade)).await?;
+                Box::pin(self.drop_row_type_dependents(table, what, along, cascade)).await?;
             }
         }
-        self.release_policies((oid, column), what, along, cascade).await?;
+        self.drop_dependent_policies((oid, column), what, along, cascade).await?;
         let mut found = Vec::new();
         let mut seen: HashSet<u32> = along.iter().copied().chain([oid]).collect();
         dependents(&view, oid, column, what, &mut seen, &mut found);
@@ -157,7 +157,7 @@ impl Ddl<'_> {
         }
         if !cascade {
             let lines = found.iter().map(|(view, on)| format!("{} depends on {on}", called(view)));
-            return Err(others_depend(what, lines));
+            return Err(dependent_objects_error(what, lines));
         }
         let shown: Vec<String> = found.iter().map(|(view, _)| called(view)).collect();
         self.note_cascade(&shown);
@@ -174,12 +174,12 @@ impl Ddl<'_> {
     }
 
     /// Fails with 0A000 if a view or policy uses the column.
-    pub(super) fn refuse_viewed(&mut self, oid: u32, n: usize, name: &str) -> SqlResult<()> {
+    pub(super) fn refuse_column_used_by_view(&mut self, oid: u32, n: usize, name: &str) -> SqlResult<()> {
         let catalog = self.view();
         if let Some(policy) = catalog.policies().find(|policy| policy.looks_at(oid, Some(n))) {
             let message = "cannot alter type of a column used in a policy definition";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-                .detail(format!("{} depends on column \"{name}\"", catalog.policy_shown(policy))));
+                .detail(format!("{} depends on column \"{name}\"", catalog.describe_policy(policy))));
         }
         let Some(view) = catalog.views_on(oid, Some(n)).into_iter().next() else { return Ok(()) };
         let message = "cannot alter type of a column used by a view or rule";
@@ -199,7 +199,7 @@ pub(super) fn refuse_system_view(view: &ViewInfo) -> SqlResult<()> {
 /// Collects the dependent views, newest first, each with a description of what it depends on. A view is listed after its own
 /// dependents.
 fn dependents(
-    catalog: &CatalogView,
+    catalog: &CatalogSnapshot,
     oid: u32,
     column: Option<usize>,
     on: &str,

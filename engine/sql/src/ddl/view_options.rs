@@ -27,7 +27,7 @@ pub(super) fn view_options(
         let known = match name.as_str() {
             CHECK => matches!(value, "local" | "cascaded"),
             "security_barrier" | "security_invoker" => {
-                sextant_query::parse::boolean(option.value.as_ref()).is_some()
+                sextant_query::parse::boolean_option(option.value.as_ref()).is_some()
             }
             _ => {
                 let message = format!("unrecognized parameter \"{name}\"");
@@ -60,7 +60,7 @@ pub(super) fn check_option(options: &[String]) -> Option<&str> {
 
 impl Ddl<'_> {
     /// Fails with 0A000 unless the view is automatically updatable, as WITH CHECK OPTION requires.
-    pub(super) fn refuse_unchecked(
+    pub(super) fn require_auto_updatable(
         &mut self,
         columns: &[ColumnInfo],
         definition: &ViewDefinition,
@@ -74,7 +74,7 @@ impl Ddl<'_> {
             definition: Arc::new(definition.clone()),
             options: Vec::new(),
         };
-        let Err(error) = self.binder()?.changes_through(&Arc::new(view)) else { return Ok(()) };
+        let Err(error) = self.binder()?.check_updatable(&Arc::new(view)) else { return Ok(()) };
         let message = "WITH CHECK OPTION is supported only on automatically updatable views";
         let refused = SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message);
         Err(error.detail.iter().fold(refused, |refused, why| refused.hint(why.clone())))
@@ -102,7 +102,7 @@ impl Ddl<'_> {
             generated: false,
             identity: None,
         };
-        own.default = value.map(|value| self.kept_default(&new, value)).transpose()?;
+        own.default = value.map(|value| self.default_expression_text(&new, value)).transpose()?;
         self.db.catalog.alter_view(self.txn, changed).await
     }
 
@@ -117,7 +117,7 @@ impl Ddl<'_> {
         let mut options = view_options(view.options.clone(), set, None)?;
         options.retain(|option| !reset.iter().any(|name| option.split('=').next() == Some(name)));
         if check_option(&options).is_some() {
-            self.refuse_unchecked(&view.columns, &view.definition)?;
+            self.require_auto_updatable(&view.columns, &view.definition)?;
         }
         self.db.catalog.alter_view(self.txn, ViewInfo { options, ..(*view).clone() }).await
     }

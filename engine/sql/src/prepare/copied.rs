@@ -3,20 +3,20 @@
 use sextant_catalog::Relation;
 use sextant_parser::ast;
 use sextant_query::bind::Binder;
-use sextant_query::parse::all_rows;
+use sextant_query::parse::select_from_table;
 use sextant_query::{ParsedStatement, StatementKind};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 /// Returns a query that omits a table's generated columns, which COPY FROM recomputes. Returns `None` if the original query can be
 /// used.
-pub(super) fn given_columns(
+pub(super) fn query_without_generated_columns(
     binder: &Binder<'_>,
     statement: &ParsedStatement,
 ) -> SqlResult<Option<ast::Statement>> {
     let StatementKind::CopyTo(spec) = &statement.kind else { return Ok(None) };
     let Some((schema, name)) = &spec.table else { return Ok(None) };
     let parts = schema.iter().chain([name]).cloned().collect();
-    let name = ast::ObjectName { parts, at: ast::At(0) };
+    let name = ast::ObjectName { parts, at: ast::SourcePosition(0) };
     let Some(Relation::Table(table)) = binder.find(&name)? else { return Ok(None) };
     let generated = |wanted: &&String| table.column(wanted).is_some_and(|n| table.columns[n].generated);
     if let Some(column) = spec.columns.iter().find(generated) {
@@ -28,7 +28,7 @@ pub(super) fn given_columns(
         return Ok(None);
     }
     let columns = table.live_columns().filter(|(_, column)| !column.generated);
-    Ok(Some(all_rows(name, columns.map(|(_, column)| column.name.clone()).collect())))
+    Ok(Some(select_from_table(name, columns.map(|(_, column)| column.name.clone()).collect())))
 }
 
 /// Checks that a data-modifying statement inside COPY TO has a RETURNING clause.

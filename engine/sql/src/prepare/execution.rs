@@ -4,9 +4,9 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use sextant_catalog::{RowBatch, conflict};
-use sextant_executor::{Cx, Node, Remembered, ReturnedRows, Unsettled};
-use sextant_query::expr::Answer;
+use sextant_catalog::{RowBatch, recovery_conflict};
+use sextant_executor::{Cx, Node, PendingCteEvents, ReturnedRows, SubplanCache};
+use sextant_query::expr::SubqueryResult;
 use sextant_query::{Notice, OpenDatabase, SessionContext, StatementKind};
 use sextant_tables::txn::{LockWait, Snapshot, Suspended, TableLock, Transaction, TxnError};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate};
@@ -15,7 +15,7 @@ use sextant_volume::BoxFuture;
 use super::lock::lock_tables;
 use super::task::Task;
 use super::{Prepared, prepare};
-use crate::ddl::{Given, Params, run as run_ddl};
+use crate::ddl::{DdlInput, Params, run as run_ddl};
 use crate::routines::{plain_cx, run_block};
 
 /// One execution of a prepared statement.
@@ -25,8 +25,8 @@ pub struct Execution {
     prepared: Arc<Prepared>,
     params: Vec<Datum>,
     snapshot: Option<Snapshot>,
-    subqueries: Vec<Answer>,
-    remembered: Remembered,
+    subqueries: Vec<SubqueryResult>,
+    remembered: SubplanCache,
     state: State,
     rows: u64,
     /// The command tag, if the statement is DDL.
@@ -66,7 +66,7 @@ pub fn execute(
         params,
         snapshot: None,
         subqueries: Vec::new(),
-        remembered: Remembered::default(),
+        remembered: SubplanCache::default(),
         state: State::Start,
         rows: 0,
         tag: Cow::Borrowed(""),
@@ -114,7 +114,7 @@ impl Execution {
         let before = self.snapshot.as_ref().map(|snapshot| snapshot.lsn);
         let batch = self.advance(txn).await;
         match before.or(txn.sees()) {
-            Some(snapshot) if self.db.txns.is_void(snapshot) => Err(conflict()),
+            Some(snapshot) if self.db.txns.is_void(snapshot) => Err(recovery_conflict()),
             _ => batch,
         }
     }
@@ -144,7 +144,7 @@ impl Execution {
         let mut cx = Cx {
             params: &self.params,
             subqueries: &self.subqueries,
-            remembered: Some(&self.remembered),
+            subplan_cache: Some(&self.remembered),
             ..plain_cx(&self.db, &self.ctx, txn, snapshot)
         };
         let batch = node.next(&mut cx).await;
@@ -152,9 +152,9 @@ impl Execution {
             txn.resume(current);
         }
         let batch = batch?;
-        txn.observe(self.ctx.values_logged());
+        txn.observe(self.ctx.sequence_lsn());
         self.rows += batch.as_ref().map_or(0, RowBatch::len) as u64;
-        if batch.is_none() || node.is_over() {
+        if batch.is_none() || node.is_exhausted() {
             self.state = State::Done;
             (self.snapshot, self.opened_in) = (None, None);
         }
@@ -194,10 +194,14 @@ impl Execution {
             task => {
                 let batch = Box::pin(self.run_task(&prepared, txn))
                     .await
-                    .map_err(|error| prepared.censored(error))?;
+                    .map_err(|error| prepared.redact_error(error))?;
                 if matches!(task, Task::Change(_)) || prepared.changes_rows() {
                     let written = prepared.tables.iter().filter(|(_, lock)| *lock >= TableLock::RowExclusive);
-                    self.db.catalog.refuse_remade(txn, &prepared.view, written.map(|(oid, _)| *oid))?;
+                    self.db.catalog.check_not_altered_in_use(
+                        txn,
+                        &prepared.view,
+                        written.map(|(oid, _)| *oid),
+                    )?;
                 }
                 Ok(batch)
             }
@@ -212,7 +216,7 @@ impl Execution {
                 variables: prepared.statement.variables.as_ref(),
                 used: &prepared.used,
             };
-            let given = Given { statement: tree, source: &prepared.statement.source, params };
+            let given = DdlInput { statement: tree, source: &prepared.statement.source, params };
             self.tag = Box::pin(run_ddl(&self.db, &self.ctx, txn, given, &mut self.notices)).await?;
             self.rows = self.tag.strip_prefix("SELECT ").and_then(|rows| rows.parse().ok()).unwrap_or(0);
             return Ok(None);
@@ -228,39 +232,39 @@ impl Execution {
         }
         let snapshot = self.seen.take().unwrap_or_else(|| txn.snapshot());
         let mut cx = Cx { params: &self.params, ..plain_cx(&self.db, &self.ctx, txn, &snapshot) };
-        cx.changes_in_with = prepared.changes_rows();
+        cx.has_modifying_cte = prepared.changes_rows();
         if let Task::Explain(explain) = &prepared.task {
             return Box::pin(explain.rows(&prepared.before, &mut cx)).await.map(Some);
         }
-        cx.remembered = Some(&self.remembered);
-        let mut made = Unsettled::default();
+        cx.subplan_cache = Some(&self.remembered);
+        let mut made = PendingCteEvents::default();
         if !prepared.before.is_empty() {
             (self.subqueries, made) = Box::pin(prepared.before.begin(&mut cx, None)).await?;
         }
         match &prepared.task {
             Task::Query(plan) => {
-                made.settle(&mut cx).await?;
+                made.run_queued(&mut cx).await?;
                 self.state = State::Query(Node::new(plan));
                 self.snapshot = Some(snapshot);
                 Ok(None)
             }
             Task::Change(change) => {
-                let mut cx = Cx { subqueries: &self.subqueries, ..cx.part() };
+                let mut cx = Cx { subqueries: &self.subqueries, ..cx.reborrow() };
                 let changed = change.run(&mut cx, None, made).await?;
                 self.rows = changed.count;
                 self.state = State::Returned(changed.returned);
                 Ok(None)
             }
             Task::Instead(change) => {
-                let mut cx = Cx { subqueries: &self.subqueries, ..cx.part() };
+                let mut cx = Cx { subqueries: &self.subqueries, ..cx.reborrow() };
                 let changed = Box::pin(change.run(&mut cx)).await?;
-                made.settle(&mut cx).await?;
+                made.run_queued(&mut cx).await?;
                 self.rows = changed.count;
                 self.state = State::Returned(changed.returned);
                 Ok(None)
             }
             Task::Call(call) => {
-                let mut cx = Cx { subqueries: &self.subqueries, ..cx.part() };
+                let mut cx = Cx { subqueries: &self.subqueries, ..cx.reborrow() };
                 Box::pin(async {
                     let args = cx.compute(&mut |eval| call.arguments(&[], eval)).await?;
                     let mut rows = cx.routines.rows(&call.callee, args, None, &mut cx).await?;
@@ -289,7 +293,7 @@ impl Execution {
         }
         self.lock_tables(txn).await?;
         // The catalog may have changed during a lock wait.
-        while self.prepared.is_stale(&self.db, Some(txn)) || self.is_of_another() {
+        while self.prepared.is_stale(&self.db, Some(txn)) || self.is_planned_for_other_role() {
             self.prepare_again(txn).await?;
             self.lock_tables(txn).await?;
         }
@@ -303,7 +307,7 @@ impl Execution {
     /// Starts a statement on a replica, where the writer's catalog changes do not wait for local locks.
     async fn begin_on_replica(&mut self, txn: &mut Transaction) -> SqlResult<()> {
         self.lock_tables(txn).await?;
-        if self.is_of_another() {
+        if self.is_planned_for_other_role() {
             self.prepare_again(txn).await?;
         }
         while !self.db.catalog.begin_statement(txn, self.prepared.view.version)? {
@@ -314,13 +318,13 @@ impl Execution {
 
     /// Whether the plan was made for another role, `row_security` or `session_replication_role`, which affect privileges and
     /// triggers.
-    fn is_of_another(&self) -> bool {
-        (self.prepared.role, self.prepared.secured) != (self.ctx.role(), self.ctx.is_secured())
+    fn is_planned_for_other_role(&self) -> bool {
+        (self.prepared.role, self.prepared.secured) != (self.ctx.role(), self.ctx.row_security_enabled())
             || self.prepared.is_replica.is_some_and(|was| was != self.ctx.is_replica())
     }
 
     /// Makes the statement use its caller's snapshot, as statements in non-volatile functions do.
-    pub(crate) fn seeing(self, seen: Option<Snapshot>) -> Execution {
+    pub(crate) fn with_snapshot(self, seen: Option<Snapshot>) -> Execution {
         Execution { seen, ..self }
     }
 
@@ -330,8 +334,8 @@ impl Execution {
     }
 
     /// Forwards this statement's notices to the client, when it runs inside a routine or rule.
-    pub(crate) fn hand_on_notices(&mut self) {
-        std::mem::take(&mut self.notices).into_iter().for_each(|notice| self.ctx.tell(notice));
+    pub(crate) fn forward_notices(&mut self) {
+        std::mem::take(&mut self.notices).into_iter().for_each(|notice| self.ctx.queue_notice(notice));
     }
 
     async fn lock_tables(&self, txn: &mut Transaction) -> SqlResult<()> {

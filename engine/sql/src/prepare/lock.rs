@@ -1,6 +1,6 @@
 //! The locks that a statement takes before it reads anything.
 
-use sextant_catalog::{CatalogView, Commented, Relation, Rights, ViewInfo};
+use sextant_catalog::{CatalogSnapshot, ObjectAddress, PrivilegeSet, Relation, ViewInfo};
 use sextant_parser::ast;
 use sextant_parser::ast::TableLockMode as Mode;
 use sextant_query::bind::{Binder, undefined_table};
@@ -21,16 +21,16 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
         Mode::AccessExclusive => TableLock::AccessExclusive,
     };
     // Any one of these privileges is sufficient.
-    let changes = Rights::UPDATE | Rights::DELETE | Rights::TRUNCATE;
+    let changes = PrivilegeSet::UPDATE | PrivilegeSet::DELETE | PrivilegeSet::TRUNCATE;
     let wanted = match mode {
-        TableLock::AccessShare => Rights::SELECT,
-        TableLock::RowExclusive => Rights::INSERT | changes,
+        TableLock::AccessShare => PrivilegeSet::SELECT,
+        TableLock::RowExclusive => PrivilegeSet::INSERT | changes,
         _ => changes,
     };
     let may = |oid: u32| {
-        let on = Commented::Relation(oid, 0);
-        match (binder.view.rights(binder.ctx.role(), on) & wanted).is_empty() {
-            true => Err(binder.view.denied(on)),
+        let on = ObjectAddress::Relation(oid, 0);
+        match (binder.view.privileges_on(binder.ctx.role(), on) & wanted).is_empty() {
+            true => Err(binder.view.permission_denied(on)),
             false => Ok(()),
         }
     };
@@ -54,7 +54,7 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
 }
 
 /// Collects the tables and views that a view reads, recursively.
-fn read_by(catalog: &CatalogView, view: &ViewInfo, found: &mut Vec<u32>) {
+fn read_by(catalog: &CatalogSnapshot, view: &ViewInfo, found: &mut Vec<u32>) {
     for meant in view.definition.meant() {
         if found.contains(&meant.oid) {
             continue;

@@ -24,11 +24,11 @@ pub use apart::{change_databases, create_database, index_concurrently, rename_da
 pub use execution::{Execution, execute};
 use lock::lock_for_planning;
 pub(crate) use lock::lock_tables;
-use sextant_catalog::{CatalogView, Names, RoutineInfo, is_temporary};
-use sextant_executor::subquery::Before;
+use sextant_catalog::{CatalogSnapshot, NameResolver, RoutineInfo, is_temporary};
+use sextant_executor::subquery::InitPlans;
 use sextant_parser::ast;
-use sextant_query::bind::{Binder, Use};
-use sextant_query::database::statement_stats::Tally;
+use sextant_query::bind::{Binder, VariableUse};
+use sextant_query::database::statement_stats::StatementStatsEntry;
 use sextant_query::session::debug_switches::REWRITES;
 use sextant_query::{
     Column, OpenDatabase, ParsedStatement, RowPlace, SessionContext, SessionInfo, StatementKind, plan,
@@ -36,9 +36,9 @@ use sextant_query::{
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use task::Task;
-pub(crate) use task::{may_use_language, undefined_language};
+pub(crate) use task::{check_language_usage, undefined_language};
 
-use self::rule_steps::{Parameters, Steps};
+use self::rule_steps::{RuleParameters, RuleSteps};
 
 /// A planned statement that can be executed any number of times.
 pub struct Prepared {
@@ -49,7 +49,7 @@ pub struct Prepared {
     /// The kind of statement.
     pub kind: StatementKind,
     task: Task,
-    before: Before,
+    before: InitPlans,
     /// For a cursor query, the tables whose row IDs follow the result columns in each row.
     places: Vec<u32>,
     /// The table locks to take before anything is read.
@@ -57,14 +57,14 @@ pub struct Prepared {
     /// Whether to wait for locks. Only LOCK TABLE ... NOWAIT does not.
     wait: LockWait,
     /// The statement's `pg_stat_statements` counters, or `None` if it is not tracked.
-    tally: Option<Arc<Tally>>,
+    tally: Option<Arc<StatementStatsEntry>>,
     /// The catalog snapshot that the statement was planned with.
-    view: Arc<CatalogView>,
+    view: Arc<CatalogSnapshot>,
     /// The session's state at planning time.
     session: Arc<SessionInfo>,
     statement: ParsedStatement,
     /// The routine variables that the parameters refer to, if the statement is in a routine.
-    pub(crate) used: Vec<Use>,
+    pub(crate) used: Vec<VariableUse>,
     /// The role whose privileges were checked. `denied` holds the error if the check failed.
     role: u32,
     /// Whether `row_security` was on at planning time.
@@ -93,8 +93,8 @@ impl Prepared {
 
     /// Returns the name resolver for parsing parameter values that name catalog objects, using the search path `path`.
     #[must_use]
-    pub fn names<'a>(&'a self, path: &'a [String]) -> Names<'a> {
-        Names::new(Some(&self.view), path)
+    pub fn names<'a>(&'a self, path: &'a [String]) -> NameResolver<'a> {
+        NameResolver::new(Some(&self.view), path)
     }
 
     /// Returns the statement's SQL text.
@@ -124,7 +124,7 @@ impl Prepared {
     /// Whether the statement has a data-modifying CTE.
     #[must_use]
     pub fn changes_rows(&self) -> bool {
-        !self.before.changes.is_empty()
+        !self.before.modifying_ctes.is_empty()
     }
 
     /// Whether the statement modifies only the session's temporary tables, which is allowed in a read-only transaction.
@@ -140,7 +140,7 @@ impl Prepared {
     pub fn writing(&self) -> Option<String> {
         let tag = match self.kind {
             StatementKind::Ddl => {
-                self.statement.tree.as_deref().and_then(sextant_query::parse::tag::of_definition)
+                self.statement.tree.as_deref().and_then(sextant_query::parse::tag::ddl_command_tag)
             }
             _ => None,
         };
@@ -219,19 +219,19 @@ impl Prepared {
     }
 
     /// Builds the prepared form of a statement that rules have rewritten into several.
-    pub(crate) fn of_rules(
+    pub(crate) fn from_rule_steps(
         ctx: &SessionContext,
-        view: Arc<CatalogView>,
+        view: Arc<CatalogSnapshot>,
         statement: &ParsedStatement,
-        steps: Steps,
-        parameters: Parameters,
+        steps: RuleSteps,
+        parameters: RuleParameters,
     ) -> Prepared {
         Prepared {
             parameters: parameters.types,
             columns: steps.columns(),
             kind: statement.kind.clone(),
             task: Task::Rules(steps),
-            before: Before { subqueries: Vec::new(), changes: Vec::new() },
+            before: InitPlans { subqueries: Vec::new(), modifying_ctes: Vec::new() },
             places: Vec::new(),
             tables: Vec::new(),
             wait: LockWait::Block,
@@ -241,7 +241,7 @@ impl Prepared {
             statement: statement.clone(),
             used: parameters.used,
             role: ctx.role(),
-            secured: ctx.is_secured(),
+            secured: ctx.row_security_enabled(),
             is_replica: Some(ctx.is_replica()),
             denied: None,
         }
@@ -277,7 +277,7 @@ pub async fn prepare(
 async fn bind(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
-    (txn, view): (Option<&mut Transaction>, Arc<CatalogView>),
+    (txn, view): (Option<&mut Transaction>, Arc<CatalogSnapshot>),
     (statement, declared): (&ParsedStatement, &[u32]),
     named: &mut Vec<(u32, TableLock)>,
 ) -> SqlResult<Arc<Prepared>> {
@@ -285,24 +285,25 @@ async fn bind(
     let has_own = statement.variables.as_ref().is_some_and(|variables| !variables.types.is_empty());
     let declared = if has_own { &[][..] } else { declared };
     if view.has_rules()
-        && let Some(made) = Box::pin(rule_steps::prepared(db, ctx, txn, &view, (statement, declared))).await?
+        && let Some(made) =
+            Box::pin(rule_steps::prepare_with_rules(db, ctx, txn, &view, (statement, declared))).await?
     {
         return Ok(made);
     }
-    let mut binder = Binder::new(db, ctx, view.clone(), declared)?.of_text(&statement.source);
+    let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
     binder.variables = statement.variables.clone();
     let tree = statement.tree.as_deref();
     let tree =
         tree.ok_or_else(|| SqlError::internal("a statement of the session was given to the planner"))?;
-    if let Some(relation) = statement.fired.as_ref().and_then(|fired| fired.owned_by()) {
-        binder.with_rule_of(relation);
+    if let Some(relation) = statement.rule_expansion.as_ref().and_then(|fired| fired.privilege_relation()) {
+        binder.use_rule_owner_privileges(relation);
     }
     copied::check_copied(statement, tree)?;
-    let given = copied::given_columns(&binder, statement)?;
+    let given = copied::query_without_generated_columns(&binder, statement)?;
     let tree = given.as_ref().unwrap_or(tree);
     let bound = match tree {
-        ast::Statement::Query(query) if statement.with_places => binder
-            .query_with_places(query)
+        ast::Statement::Query(query) if statement.returns_row_ids => binder
+            .cursor_query(query)
             .map(|bound| (Task::Query(plan::plan(bound.rel, ctx.paths().rewrites)), bound.columns)),
         tree => task::task(&mut binder, tree),
     };
@@ -316,13 +317,13 @@ async fn bind(
         _ => (named.clone(), LockWait::Block),
     };
     let parameters = binder.finish_params()?;
-    let denied = binder.check_rights().err();
+    let denied = binder.check_privileges().err();
     // A rule that did not fire may fire under the other `session_replication_role`.
     let is_replica = binder.is_replica.get().copied().or_else(|| view.has_rules().then(|| ctx.is_replica()));
-    let places = std::mem::take(&mut binder.places);
-    let used = std::mem::take(&mut binder.used);
+    let places = std::mem::take(&mut binder.cursor_tables);
+    let used = std::mem::take(&mut binder.used_variables);
     columns.iter_mut().for_each(|column| column.type_oid = view.type_oid(column.ty));
-    let before = Before::new(binder.subqueries, binder.changes, ctx.paths().rewrites);
+    let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, ctx.paths().rewrites);
     let tally = matches!(task, Task::Query(_) | Task::Change(_)).then(|| db.statements.of(&statement.text));
     Ok(Arc::new(Prepared {
         tally,
@@ -339,7 +340,7 @@ async fn bind(
         statement: statement.clone(),
         used,
         role: ctx.role(),
-        secured: ctx.is_secured(),
+        secured: ctx.row_security_enabled(),
         is_replica,
         denied,
     }))

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::CatalogView;
-use sextant_executor::{Returned, ReturnedRows};
+use sextant_catalog::CatalogSnapshot;
+use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::ast::Statement;
 use sextant_parser::plpgsql::Conflict;
-use sextant_query::bind::{Binder, Use};
+use sextant_query::bind::{Binder, VariableUse};
 use sextant_query::parse::parse;
-use sextant_query::rewrite::{Fired, Rewritten, rewrite};
+use sextant_query::rewrite::{Rewritten, RuleExpansion, rewrite};
 use sextant_query::statement::{Column, ParsedStatement, StatementKind};
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
@@ -18,7 +18,7 @@ use crate::prepare::{Prepared, execute, prepare};
 use crate::routines::plain_cx;
 
 /// The statements produced by rule rewriting, in execution order.
-pub(crate) struct Steps {
+pub(crate) struct RuleSteps {
     steps: Vec<Step>,
     counted: Option<usize>,
     returned: Option<usize>,
@@ -32,13 +32,13 @@ struct Step {
 
 /// The combined parameters of all statements produced by rule rewriting.
 #[derive(Default)]
-pub(crate) struct Parameters {
+pub(crate) struct RuleParameters {
     pub(crate) types: Vec<SqlType>,
     /// The routine variables that the parameters refer to, if the statement is in a routine.
-    pub(crate) used: Vec<Use>,
+    pub(crate) used: Vec<VariableUse>,
 }
 
-impl Parameters {
+impl RuleParameters {
     /// Merges a step's parameters into the list and returns their indexes.
     fn take(&mut self, step: &Prepared) -> Vec<usize> {
         if step.used.is_empty() {
@@ -46,7 +46,7 @@ impl Parameters {
             self.types.extend_from_slice(&step.parameters[known..]);
             return (0..step.parameters.len()).collect();
         }
-        let place = |(used, ty): (&Use, &SqlType)| {
+        let place = |(used, ty): (&VariableUse, &SqlType)| {
             let found = self.used.iter().position(|known| known == used);
             found.unwrap_or_else(|| {
                 self.used.push(*used);
@@ -59,11 +59,11 @@ impl Parameters {
 }
 
 /// Prepares a statement that rules rewrite. Returns `None` if no rule applies.
-pub(crate) async fn prepared(
+pub(crate) async fn prepare_with_rules(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     txn: Option<&mut Transaction>,
-    view: &Arc<CatalogView>,
+    view: &Arc<CatalogSnapshot>,
     (statement, declared): (&ParsedStatement, &[u32]),
 ) -> SqlResult<Option<Arc<Prepared>>> {
     let Some((made, types)) = rewritten(db, ctx, view, statement, declared)? else { return Ok(None) };
@@ -71,23 +71,23 @@ pub(crate) async fn prepared(
         let copied = copied(statement, made)?;
         return Box::pin(prepare(db, ctx, txn, &copied, &types)).await.map(Some);
     }
-    let (steps, parameters) = Steps::prepare(db, ctx, txn, statement, (made, types)).await?;
-    Ok(Some(Arc::new(Prepared::of_rules(ctx, view.clone(), statement, steps, parameters))))
+    let (steps, parameters) = RuleSteps::prepare(db, ctx, txn, statement, (made, types)).await?;
+    Ok(Some(Arc::new(Prepared::from_rule_steps(ctx, view.clone(), statement, steps, parameters))))
 }
 
 /// Applies rules to a statement. Returns the result and the parameter types known so far.
 fn rewritten(
     db: &OpenDatabase,
     ctx: &SessionContext,
-    view: &Arc<CatalogView>,
+    view: &Arc<CatalogSnapshot>,
     statement: &ParsedStatement,
     declared: &[u32],
 ) -> SqlResult<Option<(Rewritten, Vec<u32>)>> {
     let Some(tree) = statement.tree.as_deref() else { return Ok(None) };
-    let mut binder = Binder::new(db, ctx, view.clone(), declared)?.of_text(&statement.source);
+    let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
     binder.variables = statement.variables.clone();
-    if let Some(relation) = statement.fired.as_ref().and_then(|fired| fired.owned_by()) {
-        binder.with_rule_of(relation);
+    if let Some(relation) = statement.rule_expansion.as_ref().and_then(|fired| fired.privilege_relation()) {
+        binder.use_rule_owner_privileges(relation);
     }
     if let Statement::Explain(explain) = tree {
         return match rewrite(&binder, &explain.statement, None)? {
@@ -97,11 +97,11 @@ fn rewritten(
             None => Ok(None),
         };
     }
-    let Some(made) = rewrite(&binder, tree, statement.fired.as_ref())? else { return Ok(None) };
-    binder.check_rights()?;
+    let Some(made) = rewrite(&binder, tree, statement.rule_expansion.as_ref())? else { return Ok(None) };
+    binder.check_privileges()?;
     let mut types = declared.to_vec();
     if let (true, Some(whole)) =
-        (statement.source.contains('$') && statement.variables.is_none(), &made.whole)
+        (statement.source.contains('$') && statement.variables.is_none(), &made.parameter_query)
     {
         binder.query(whole).map_err(SqlError::unplaced)?;
         types = binder.params.iter().map(|ty| ty.map_or(0, |ty| ty.oid)).collect();
@@ -111,7 +111,7 @@ fn rewritten(
 
 /// Converts a rewritten statement to text and parses it again. Rules nest expressions, and reparsing applies the parser's limits
 /// to the result.
-fn parsed(tree: &Statement, fired: Arc<Fired>, of: &ParsedStatement) -> SqlResult<ParsedStatement> {
+fn parsed(tree: &Statement, fired: Arc<RuleExpansion>, of: &ParsedStatement) -> SqlResult<ParsedStatement> {
     let text = tree.to_string();
     let unread = || SqlError::internal(format!("a rule's statement cannot be read: {text}"));
     let read = parse(&text).map_err(|error| match error.sqlstate {
@@ -119,7 +119,7 @@ fn parsed(tree: &Statement, fired: Arc<Fired>, of: &ParsedStatement) -> SqlResul
         _ => unread(),
     });
     let mut step = read?.into_iter().next().ok_or_else(unread)?;
-    step.fired = Some(fired);
+    step.rule_expansion = Some(fired);
     step.variables = of.variables.clone().map(|mut variables| {
         Arc::make_mut(&mut variables).conflict = Conflict::Column;
         variables
@@ -127,23 +127,23 @@ fn parsed(tree: &Statement, fired: Arc<Fired>, of: &ParsedStatement) -> SqlResul
     Ok(step)
 }
 
-impl Steps {
+impl RuleSteps {
     async fn prepare(
         db: &Arc<OpenDatabase>,
         ctx: &SessionContext,
         mut txn: Option<&mut Transaction>,
         statement: &ParsedStatement,
         (made, types): (Rewritten, Vec<u32>),
-    ) -> SqlResult<(Steps, Parameters)> {
+    ) -> SqlResult<(RuleSteps, RuleParameters)> {
         let (counted, returned) = (made.counted, made.returned);
-        let (mut steps, mut all) = (Vec::with_capacity(made.steps.len()), Parameters::default());
+        let (mut steps, mut all) = (Vec::with_capacity(made.steps.len()), RuleParameters::default());
         for (tree, fired) in made.steps {
             let step = parsed(&tree, fired, statement)?;
             let prepared = Box::pin(prepare(db, ctx, txn.as_deref_mut(), &step, &types)).await;
             let prepared = prepared.map_err(SqlError::unplaced)?;
             steps.push(Step { params: all.take(&prepared), prepared });
         }
-        Ok((Steps { steps, counted, returned }, all))
+        Ok((RuleSteps { steps, counted, returned }, all))
     }
 
     /// Returns the RETURNING columns.
@@ -163,14 +163,14 @@ impl Steps {
         for (n, step) in self.steps.iter().enumerate() {
             let own = step.params.iter().map(|n| params[*n].clone()).collect();
             let mut execution = execute(db, ctx, txn, &step.prepared, own);
-            let mut rows = Returned::new(step.prepared.columns.len());
+            let mut rows = ReturnedRowsBuilder::new(step.prepared.columns.len());
             while let Some(batch) = execution.next_batch(txn).await.map_err(SqlError::unplaced)? {
                 if self.returned == Some(n) {
                     let snapshot = txn.snapshot();
                     rows.add(batch, &plain_cx(db, ctx, txn, &snapshot)).await?;
                 }
             }
-            execution.hand_on_notices();
+            execution.forward_notices();
             if self.counted == Some(n) {
                 count = execution.count();
             }
@@ -185,7 +185,7 @@ impl Steps {
 /// Returns the single rewritten statement for COPY of a data-modifying statement.
 fn copied(of: &ParsedStatement, made: Rewritten) -> SqlResult<ParsedStatement> {
     let fired = made.steps.first().map(|(_, fired)| fired.clone());
-    let tree = made.alone("COPY")?;
+    let tree = made.into_single_statement("COPY")?;
     let fired = fired.ok_or_else(|| SqlError::internal("a change without a statement"))?;
     Ok(ParsedStatement { kind: of.kind.clone(), ..parsed(&tree, fired, of)? })
 }

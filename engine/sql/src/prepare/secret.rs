@@ -1,7 +1,7 @@
 //! Hides row values in constraint violation errors. The error detail shows a row or key, which a role must not see if it may write
 //! the table but not read all of it.
 
-use sextant_catalog::{Commented, Relation, Rights, TableInfo};
+use sextant_catalog::{ObjectAddress, PrivilegeSet, Relation, TableInfo};
 use sextant_values::{SqlError, sqlstate};
 
 use super::Prepared;
@@ -13,7 +13,7 @@ const INTEGRITY: &str = "23";
 impl Prepared {
     /// Removes the detail from an error if it shows values that the statement's role may not read.
     #[cold]
-    pub(super) fn censored(&self, error: SqlError) -> SqlError {
+    pub(super) fn redact_error(&self, error: SqlError) -> SqlError {
         let shows_values =
             error.sqlstate.starts_with(INTEGRITY) || error.sqlstate == sqlstate::CHECK_OPTION_VIOLATION;
         // An error with a context comes from a statement inside a routine, and was already filtered for the role that ran it.
@@ -40,16 +40,18 @@ impl Prepared {
     /// Whether the statement's role may read every row and column of `table`, or of a table that it is a partition of.
     fn may_see(&self, table: &TableInfo) -> bool {
         let reads = |on: u32, part: usize| {
-            self.view.rights(self.role, Commented::Relation(on, part as i32)).has(Rights::SELECT)
+            self.view
+                .privileges_on(self.role, ObjectAddress::Relation(on, part as i32))
+                .has(PrivilegeSet::SELECT)
         };
         let sees = |table: &TableInfo| {
-            self.view.is_secured(table, self.role).is_none()
+            self.view.row_security_applies(table, self.role).is_none()
                 && (reads(table.oid, 0) || table.live_columns().all(|(n, _)| reads(table.oid, n + 1)))
         };
         sees(table)
             || self
                 .view
-                .line_of(table.oid)
+                .partition_ancestors(table.oid)
                 .iter()
                 .any(|above| self.view.table(*above).is_some_and(|above| sees(above)))
     }

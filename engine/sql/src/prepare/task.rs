@@ -3,38 +3,38 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use sextant_catalog::{CatalogView, Commented, Language, Rights};
-use sextant_executor::explain::{Explain, Explained};
-use sextant_executor::{Change, InsteadOf};
+use sextant_catalog::{CatalogSnapshot, Language, ObjectAddress, PrivilegeSet};
+use sextant_executor::explain::{Explain, ExplainTarget};
+use sextant_executor::{InsteadOf, ModifyTable};
 use sextant_parser::ast;
-use sextant_query::bind::{Binder, BoundInstead};
+use sextant_query::bind::{Binder, BoundInsteadOf};
 use sextant_query::expr::RoutineCall;
 use sextant_query::parse::explain::ExplainOptions;
 use sextant_query::plan::Plan;
-use sextant_query::routine_body::Code;
+use sextant_query::routine_body::ParsedBody;
 use sextant_query::session::debug_switches::Rewrites;
 use sextant_query::{Column, SessionContext, plan};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::rule_steps::Steps;
+use super::rule_steps::RuleSteps;
 use crate::routines::checked_block;
 
 /// The work that executing a prepared statement performs.
 pub(super) enum Task {
     Query(Plan),
-    Change(Box<Change>),
+    Change(Box<ModifyTable>),
     Instead(Box<InsteadOf>),
     /// A data-modifying statement that rules have rewritten into several.
-    Rules(Steps),
+    Rules(RuleSteps),
     Explain(Box<Explain>),
     Call(RoutineCall),
-    Do(Arc<Code>),
+    Do(Arc<ParsedBody>),
     Ddl,
     Lock,
 }
 
 /// Builds the task for a change to a view that INSTEAD OF triggers carry out.
-fn instead(mut bound: BoundInstead, rewrites: Rewrites) -> (Task, Vec<Column>) {
+fn instead(mut bound: BoundInsteadOf, rewrites: Rewrites) -> (Task, Vec<Column>) {
     let columns = std::mem::take(&mut bound.returning.columns);
     (Task::Instead(Box::new(InsteadOf::new(bound, rewrites))), columns)
 }
@@ -53,7 +53,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             }
             let mut bound = binder.insert(insert)?;
             let columns = std::mem::take(&mut bound.returning.columns);
-            (Task::Change(Box::new(Change::insert(bound, rewrites))), columns)
+            (Task::Change(Box::new(ModifyTable::insert(bound, rewrites))), columns)
         }
         ast::Statement::Update(update) => {
             if let Some(bound) = binder.update_instead(update)? {
@@ -61,7 +61,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             }
             let mut bound = binder.update(update)?;
             let columns = std::mem::take(&mut bound.returning.columns);
-            (Task::Change(Box::new(Change::update(bound, rewrites))), columns)
+            (Task::Change(Box::new(ModifyTable::update(bound, rewrites))), columns)
         }
         ast::Statement::Delete(delete) => {
             if let Some(bound) = binder.delete_instead(delete)? {
@@ -69,18 +69,18 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             }
             let mut bound = binder.delete(delete)?;
             let columns = std::mem::take(&mut bound.returning.columns);
-            (Task::Change(Box::new(Change::delete(bound, rewrites))), columns)
+            (Task::Change(Box::new(ModifyTable::delete(bound, rewrites))), columns)
         }
         ast::Statement::Merge(merge) => {
-            (Task::Change(Box::new(Change::merge(binder.merge(merge)?, rewrites))), Vec::new())
+            (Task::Change(Box::new(ModifyTable::merge(binder.merge(merge)?, rewrites))), Vec::new())
         }
         ast::Statement::Explain(explain) => {
             let options = ExplainOptions::of(&explain.options)?;
             let began = Instant::now();
             let (task, _) = task(binder, &explain.statement)?;
             let explained = match task {
-                Task::Query(plan) => Explained::Query(plan),
-                Task::Change(change) => Explained::Change(change),
+                Task::Query(plan) => ExplainTarget::Query(plan),
+                Task::Change(change) => ExplainTarget::Change(change),
                 _ => return Err(SqlError::unsupported("EXPLAIN of this statement")),
             };
             let column = options.column();
@@ -103,7 +103,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             let language = block.language.as_deref().unwrap_or("plpgsql");
             match Language::named(language) {
                 Some(Language::PlPgSql) => {
-                    may_use_language(&binder.view, binder.ctx, Language::PlPgSql)?;
+                    check_language_usage(&binder.view, binder.ctx, Language::PlPgSql)?;
                     (Task::Do(checked_block(&block.body)?), Vec::new())
                 }
                 Some(_) => {
@@ -132,11 +132,15 @@ pub(crate) fn undefined_language(name: &str) -> SqlError {
 }
 
 /// Fails with 42501 without the USAGE privilege on a language.
-pub(crate) fn may_use_language(
-    view: &CatalogView,
+pub(crate) fn check_language_usage(
+    view: &CatalogSnapshot,
     ctx: &SessionContext,
     language: Language,
 ) -> SqlResult<()> {
-    let on = Commented::Language(language.oid());
-    if view.rights(ctx.role(), on).has(Rights::USAGE) { Ok(()) } else { Err(view.denied(on)) }
+    let on = ObjectAddress::Language(language.oid());
+    if view.privileges_on(ctx.role(), on).has(PrivilegeSet::USAGE) {
+        Ok(())
+    } else {
+        Err(view.permission_denied(on))
+    }
 }

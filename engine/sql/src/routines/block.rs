@@ -8,7 +8,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 
 use super::conditions::catches;
-use super::frame::{Holds, Slot};
+use super::frame::{Slot, SlotType};
 use super::runner::Runner;
 use super::statement::Flow;
 
@@ -31,7 +31,7 @@ impl Runner<'_> {
             if let Err(error) = self.declare(one).await {
                 let place =
                     format!(" line {} during statement block local variable initialization", one.line);
-                return Err(self.placed(error, &place));
+                return Err(self.with_error_context(error, &place));
             }
         }
         if block.handlers.is_empty() {
@@ -55,7 +55,7 @@ impl Runner<'_> {
         self.txn.rollback_to_savepoint(savepoint);
         self.txn.release_savepoint(savepoint);
         self.ctx.channels().inspect(|channels| channels.rollback_to(wishes));
-        self.is_placed = false;
+        self.has_error_context = false;
         // Discard the scopes that the failed statements had opened.
         self.frame.close(here);
         self.handle(handler, error).await
@@ -64,7 +64,7 @@ impl Runner<'_> {
     async fn handle(&mut self, handler: &Handler, error: SqlError) -> SqlResult<Flow> {
         let before = self.frame.open(None);
         let text = |name: &str, value: &str| {
-            Slot::new(name, Holds::Value(SqlType::TEXT, None), Datum::text(value)).constant()
+            Slot::new(name, SlotType::Value(SqlType::TEXT, None), Datum::text(value)).constant()
         };
         self.frame.declare(text("sqlstate", error.sqlstate));
         self.frame.declare(text("sqlerrm", &error.message));
@@ -85,13 +85,13 @@ impl Runner<'_> {
                 self.frame.slots.push(Slot { not_null: false, ..slot.clone() });
                 if let Some(default) = default {
                     match &slot.holds {
-                        Holds::Value(ty, _) => {
+                        SlotType::Value(ty, _) => {
                             let value = self.value_as(default, *ty).await?;
                             self.set(place, value).await?;
                         }
                         _ => {
                             let (value, ty) = self.value(default).await?;
-                            self.put_place(place, value, ty).await?;
+                            self.assign_slot(place, value, ty).await?;
                         }
                     }
                 }
@@ -125,7 +125,7 @@ impl Runner<'_> {
                 self.frame.name(&one.name, place.ok_or_else(undefined)?);
             }
             Declared::Cursor { .. } => {
-                let holds = Holds::Value(SqlType::REFCURSOR, None);
+                let holds = SlotType::Value(SqlType::REFCURSOR, None);
                 self.frame.declare(Slot::new(&one.name, holds, Datum::text(&*one.name)));
                 self.cursors.bind(&one.name, &one.what);
             }
@@ -140,7 +140,7 @@ impl Runner<'_> {
                 Ok(flow) => flow,
                 Err(error) => {
                     let place = format!(" line {} at {}", statement.line, statement.kind.name());
-                    return Err(self.placed(error, &place));
+                    return Err(self.with_error_context(error, &place));
                 }
             };
             if !matches!(flow, Flow::Next) {

@@ -7,7 +7,7 @@ use sextant_catalog::RoutineInfo;
 use sextant_parser::ast::{ColumnTarget, PathStep};
 use sextant_parser::plpgsql::{Block, Declared, Function, Statement, StatementKind as K};
 use sextant_query::bind::not_a_variable;
-use sextant_query::routine_body::{Code, Kind, read, read_block};
+use sextant_query::routine_body::{Kind, ParsedBody, parse_body, parse_plpgsql_block};
 use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
 /// The variable names in one scope, each with a flag that is true for constants.
@@ -18,11 +18,11 @@ struct Scope {
     is_loop: bool,
 }
 
-struct Checker(Vec<Scope>, Gives);
+struct Checker(Vec<Scope>, ReturnKind);
 
 /// The kind of result that a routine has, which determines the valid forms of RETURN.
 #[derive(Clone, Copy, PartialEq)]
-enum Gives {
+enum ReturnKind {
     Rows {
         columns: bool,
     },
@@ -33,41 +33,43 @@ enum Gives {
     Value,
 }
 
-impl Gives {
-    fn of(routine: &RoutineInfo) -> Gives {
+impl ReturnKind {
+    fn of(routine: &RoutineInfo) -> ReturnKind {
         let has_outputs = routine.outputs().next().is_some();
         match () {
-            () if routine.gives_rows => Gives::Rows { columns: has_outputs },
-            () if has_outputs => Gives::Outputs,
-            () if routine.is_procedure => Gives::Call,
-            () if matches!(routine.result.oid, oids::VOID | oids::EVENT_TRIGGER) => Gives::Nothing,
-            () => Gives::Value,
+            () if routine.gives_rows => ReturnKind::Rows { columns: has_outputs },
+            () if has_outputs => ReturnKind::Outputs,
+            () if routine.is_procedure => ReturnKind::Call,
+            () if matches!(routine.result.oid, oids::VOID | oids::EVENT_TRIGGER) => ReturnKind::Nothing,
+            () => ReturnKind::Value,
         }
     }
 
     /// Checks a RETURN statement.
-    fn ask_return(self, has_value: bool) -> SqlResult<()> {
+    fn check_return(self, has_value: bool) -> SqlResult<()> {
         let which = match (self, has_value) {
-            (Gives::Rows { .. }, true) => "function returning set",
-            (Gives::Nothing, true) => "function returning void",
-            (Gives::Call, true) => {
+            (ReturnKind::Rows { .. }, true) => "function returning set",
+            (ReturnKind::Nothing, true) => "function returning void",
+            (ReturnKind::Call, true) => {
                 return Err(SqlError::syntax("RETURN cannot have a parameter in a procedure"));
             }
-            (Gives::Outputs, true) => "function with OUT parameters",
-            (Gives::Value, false) => return Err(SqlError::syntax("missing expression at or near \";\"")),
+            (ReturnKind::Outputs, true) => "function with OUT parameters",
+            (ReturnKind::Value, false) => {
+                return Err(SqlError::syntax("missing expression at or near \";\""));
+            }
             _ => return Ok(()),
         };
         let message = format!("RETURN cannot have a parameter in {which}");
         let error = SqlError::new(sqlstate::DATATYPE_MISMATCH, message);
-        Err(if let Gives::Rows { .. } = self {
+        Err(if let ReturnKind::Rows { .. } = self {
             error.hint("Use RETURN NEXT or RETURN QUERY.")
         } else {
             error
         })
     }
 
-    fn ask_rows(self, what: &str) -> SqlResult<()> {
-        if let Gives::Rows { .. } = self {
+    fn check_returns_set(self, what: &str) -> SqlResult<()> {
+        if let ReturnKind::Rows { .. } = self {
             return Ok(());
         }
         let message = format!("cannot use {what} in a non-SETOF function");
@@ -75,14 +77,14 @@ impl Gives {
     }
 
     /// Checks a RETURN NEXT statement.
-    fn ask_next(self, has_value: bool) -> SqlResult<()> {
-        self.ask_rows("RETURN NEXT")?;
+    fn check_return_next(self, has_value: bool) -> SqlResult<()> {
+        self.check_returns_set("RETURN NEXT")?;
         match (self, has_value) {
-            (Gives::Rows { columns: true }, true) => {
+            (ReturnKind::Rows { columns: true }, true) => {
                 let message = "RETURN NEXT cannot have a parameter in function with OUT parameters";
                 Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message))
             }
-            (Gives::Rows { columns: false }, false) => {
+            (ReturnKind::Rows { columns: false }, false) => {
                 Err(SqlError::syntax("missing expression at or near \";\""))
             }
             _ => Ok(()),
@@ -121,7 +123,7 @@ pub(super) fn check(function: &Function, routine: Option<&RoutineInfo>) -> SqlRe
             outer.names.extend(["tg_event", "tg_tag"].map(|name| (name.to_owned(), false)));
         }
     }
-    Checker(vec![outer], routine.map_or(Gives::Nothing, Gives::of)).block(&function.block)
+    Checker(vec![outer], routine.map_or(ReturnKind::Nothing, ReturnKind::of)).block(&function.block)
 }
 
 impl Checker {
@@ -241,17 +243,17 @@ impl Checker {
             K::Fetch { targets, .. } => self.targets(targets),
             K::Exit { label, .. } => self.jump("EXIT", label.as_ref()),
             K::Continue { label, .. } => self.jump("CONTINUE", label.as_ref()),
-            K::Return(value) => self.1.ask_return(value.is_some()),
-            K::ReturnNext(value) => self.1.ask_next(value.is_some()),
-            K::ReturnQuery(_) | K::ReturnDynamic { .. } => self.1.ask_rows("RETURN QUERY"),
+            K::Return(value) => self.1.check_return(value.is_some()),
+            K::ReturnNext(value) => self.1.check_return_next(value.is_some()),
+            K::ReturnQuery(_) | K::ReturnDynamic { .. } => self.1.check_returns_set("RETURN QUERY"),
             _ => Ok(()),
         }
     }
 }
 
 /// Parses and statically checks the block of a DO statement.
-pub(crate) fn checked_block(text: &str) -> SqlResult<Arc<Code>> {
-    let code = read_block(text)?;
+pub(crate) fn checked_block(text: &str) -> SqlResult<Arc<ParsedBody>> {
+    let code = parse_plpgsql_block(text)?;
     if let Kind::Block(function) = &code.kind {
         check(function, None)?;
     }
@@ -260,7 +262,7 @@ pub(crate) fn checked_block(text: &str) -> SqlResult<Arc<Code>> {
 
 /// Statically checks the body of a new routine.
 pub(crate) fn check_body(routine: &RoutineInfo) -> SqlResult<()> {
-    match &read(routine)?.kind {
+    match &parse_body(routine)?.kind {
         Kind::Block(function) => check(function, Some(routine)),
         Kind::Sql(_) => Ok(()),
     }

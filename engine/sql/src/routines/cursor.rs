@@ -3,13 +3,13 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use sextant_parser::ast::{At, ColumnTarget, FetchDirection};
+use sextant_parser::ast::{ColumnTarget, FetchDirection, SourcePosition};
 use sextant_parser::plpgsql::{DataType, Declared, Direction, Fragment, Opened, Statement};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::frame::{Holds, Slot};
-use super::loops::{Turn, turn_of};
-use super::plans::What;
+use super::frame::{Slot, SlotType};
+use super::loops::{LoopControl, loop_control};
+use super::plans::FragmentPlan;
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use super::statement::Flow;
@@ -59,7 +59,7 @@ impl Runner<'_> {
             let holds = self.declared(arg.id | 1 << 31, ty)?;
             let (value, from) = self.value(arg).await?;
             let value = match &holds {
-                Holds::Value(ty, _) => super::evaluate::fit(value, from, *ty, &self.ctx)?,
+                SlotType::Value(ty, _) => super::evaluate::coerce_value(value, from, *ty, &self.ctx)?,
                 _ => value,
             };
             given.push(Slot::new(own, holds, value));
@@ -69,7 +69,7 @@ impl Runner<'_> {
         let planned = self.cursor_planned(&bound.query).await;
         let planned = planned.map_err(|error| within_statement(error, &bound.query.text))?;
         let Ok(planned) = planned else { return Err(unbound()) };
-        let What::Query(prepared) = &planned.what else { return Err(unbound()) };
+        let FragmentPlan::Query(prepared) = &planned.what else { return Err(unbound()) };
         let params = self.frame.values(&planned.used);
         self.frame.close(before);
         Ok((prepared.clone(), params, bound.query.text))
@@ -91,7 +91,7 @@ impl Runner<'_> {
                 let planned = self.cursor_planned(query).await;
                 let planned = planned.map_err(|error| within_statement(error, &query.text))?;
                 let Ok(planned) = planned else { return Err(SqlError::syntax("OPEN without a query")) };
-                let What::Query(prepared) = &planned.what else {
+                let FragmentPlan::Query(prepared) = &planned.what else {
                     return Err(SqlError::internal("expected a query, but found an expression"));
                 };
                 (prepared.clone(), self.frame.values(&planned.used))
@@ -130,9 +130,9 @@ impl Runner<'_> {
         let place = self.frame.find(variable).ok_or_else(|| missing(variable))?;
         let is_taken = |name: &str| has_cursor(self.txn, name) || self.ctx.declared_cursor(name).is_some();
         let Some(name) = self.frame.slots[place].value.as_str() else {
-            let mut name = self.ctx.cursor_name();
+            let mut name = self.ctx.next_cursor_name();
             while is_taken(&name) {
-                name = self.ctx.cursor_name();
+                name = self.ctx.next_cursor_name();
             }
             return Ok(name);
         };
@@ -178,14 +178,14 @@ impl Runner<'_> {
             Direction::Backward(Some(count)) => FetchDirection::Backward(Some(self.row_count(count).await?)),
         };
         let mut cursor = take_cursor(self.txn, &name).ok_or_else(|| missing(&name))?;
-        let (count, row) = cursor.go(to, self.txn).await?;
+        let (count, row) = cursor.move_to(to, self.txn).await?;
         let shape = shape_of(&cursor.prepared.columns);
         cursors::put_back(self.txn, &name, cursor);
         self.count = if is_move { count } else { u64::from(row.is_some()) };
         if !is_move {
-            self.put_all(targets, &shape, row).await?;
+            self.assign_targets(targets, &shape, row).await?;
         }
-        self.found(self.count > 0);
+        self.set_found(self.count > 0);
         Ok(())
     }
 
@@ -206,10 +206,10 @@ impl Runner<'_> {
         let name = self.free_name(cursor)?;
         let (prepared, params, text) = self.bound_query(cursor, args).await?;
         let before = self.frame.open(label.map(String::as_str));
-        self.frame.declare(Slot::new(variable, Holds::Record, Datum::Null));
-        let target = ColumnTarget { name: variable.to_owned(), path: Vec::new(), at: At(0) };
+        self.frame.declare(Slot::new(variable, SlotType::Record, Datum::Null));
+        let target = ColumnTarget { name: variable.to_owned(), path: Vec::new(), at: SourcePosition(0) };
         let targets = std::slice::from_ref(&target);
-        if self.ctx.may_end() && self.code.may_end {
+        if self.ctx.may_end_transaction() && self.code.may_end_transaction {
             let flow = self.over_rows(label, targets, (&prepared, params, &text), body).await;
             self.frame.close(before);
             return flow;
@@ -218,15 +218,15 @@ impl Runner<'_> {
         self.start_cursor((cursor, &name), Some(false), prepared, params).await?;
         loop {
             let mut open = take_cursor(self.txn, &name).ok_or_else(|| missing(&name))?;
-            let next = open.go(FetchDirection::Forward(Some(1)), self.txn).await;
+            let next = open.move_to(FetchDirection::Forward(Some(1)), self.txn).await;
             let (_, Some(row)) = next.map_err(|error| within_statement(error, &text))? else { break };
             cursors::put_back(self.txn, &name, open);
             any = true;
-            self.put_all(targets, &shape, Some(row)).await?;
-            match turn_of(self.inner(body).await?, label) {
-                Turn::Again => {}
-                Turn::Over => break,
-                Turn::Away(flow) => {
+            self.assign_targets(targets, &shape, Some(row)).await?;
+            match loop_control(self.inner(body).await?, label) {
+                LoopControl::Again => {}
+                LoopControl::Break => break,
+                LoopControl::Propagate(flow) => {
                     leads = flow;
                     break;
                 }
@@ -234,7 +234,7 @@ impl Runner<'_> {
         }
         take_cursor(self.txn, &name);
         self.frame.close(before);
-        self.found(any);
+        self.set_found(any);
         Ok(leads)
     }
 }

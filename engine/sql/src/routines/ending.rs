@@ -3,7 +3,7 @@
 //! The session's transaction ends, and the statement continues in a new one. This is allowed only in a standalone statement, not
 //! inside a transaction block, a function, or a block with an EXCEPTION clause.
 
-use crate::settle;
+use crate::run_pre_commit;
 use sextant_query::TransactionModes;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -12,7 +12,7 @@ use super::runner::Runner;
 impl Runner<'_> {
     pub(super) async fn end_transaction(&mut self, commit: bool, chain: bool) -> SqlResult<()> {
         let refused = |message: &str| Err(SqlError::new(sqlstate::INVALID_TRANSACTION_END, message));
-        if !self.ctx.may_end() {
+        if !self.ctx.may_end_transaction() {
             return refused("invalid transaction termination");
         }
         if self.txn.has_savepoint() {
@@ -20,7 +20,7 @@ impl Runner<'_> {
             return refused(&format!("cannot {what} while a subtransaction is active"));
         }
         if commit {
-            settle(self.db, &self.ctx, self.txn).await?;
+            run_pre_commit(self.db, &self.ctx, self.txn).await?;
         }
         let chained = if chain { self.modes("") } else { TransactionModes::default() };
         // This is a placeholder: the next transaction's modes are known only after the settings have been committed or rolled
@@ -40,13 +40,13 @@ impl Runner<'_> {
         }
         self.end_settings(commit);
         self.ctx.start_transaction();
-        self.begin_anew(chained.or(self.modes("default_")))
+        self.restart_with_modes(chained.or(self.modes("default_")))
     }
 
     /// Executes SET TRANSACTION, or SET SESSION CHARACTERISTICS if `session` is set.
     pub(super) fn set_transaction(&mut self, session: bool, modes: TransactionModes) -> SqlResult<()> {
         if self.has_just_begun && !session {
-            return self.begin_anew(modes.or(self.modes("")));
+            return self.restart_with_modes(modes.or(self.modes("")));
         }
         let view = self.db.catalog.view(Some(self.txn));
         let prefix = if session { "default_" } else { "" };
@@ -61,7 +61,7 @@ impl Runner<'_> {
     }
 
     /// Replaces the current transaction, which must not have done anything yet, with one that has these modes.
-    fn begin_anew(&mut self, mut modes: TransactionModes) -> SqlResult<()> {
+    fn restart_with_modes(&mut self, mut modes: TransactionModes) -> SqlResult<()> {
         if self.db.is_replica() {
             modes.read_only = Some(true);
         }

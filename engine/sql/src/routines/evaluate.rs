@@ -9,7 +9,9 @@ use sextant_catalog::RowBatch;
 use sextant_executor::Cx;
 use sextant_parser::ast::{ColumnTarget, PathStep, Statement};
 use sextant_parser::plpgsql::{DataType, Fragment};
-use sextant_query::bind::{Binder, Typed, Use, Variables, target_of, unassigned};
+use sextant_query::bind::{
+    Binder, TypedExpr, VariableUse, Variables, resolve_assignment_target, unassigned_record_error,
+};
 use sextant_query::expr::Expr;
 use sextant_query::parse::parse;
 use sextant_query::{SessionContext, SessionInfo};
@@ -19,18 +21,23 @@ use sextant_values::{
     Datum, RowShape, SqlError, SqlResult, SqlType, cast, coerce_length, decode_text, oids, sqlstate, text_of,
 };
 
-use super::frame::{Holds, Slot};
-use super::plans::{Planned, Plans, What};
+use super::frame::{Slot, SlotType};
+use super::plans::{CachedFragment, FragmentPlan, Plans};
 use super::runner::Runner;
 use crate::Prepared;
 use crate::prepare::prepare;
 use crate::routines::plain_cx;
 
 /// A callback that converts a bound expression to the required form, for example by adding a cast.
-type Finish<'f> = dyn Fn(&mut Binder<'_>, Typed) -> SqlResult<(Expr, SqlType)> + Sync + 'f;
+type Finish<'f> = dyn Fn(&mut Binder<'_>, TypedExpr) -> SqlResult<(Expr, SqlType)> + Sync + 'f;
 
 /// Converts a value to type `to` with an assignment cast if there is one, and otherwise through its text form.
-pub(super) fn fit(value: Datum, from: SqlType, to: SqlType, ctx: &SessionContext) -> SqlResult<Datum> {
+pub(super) fn coerce_value(
+    value: Datum,
+    from: SqlType,
+    to: SqlType,
+    ctx: &SessionContext,
+) -> SqlResult<Datum> {
     let is_same = from.oid == to.oid || matches!(to.oid, oids::UNKNOWN | oids::RECORD | oids::VOID);
     if value.is_null() || is_same && (to.typmod < 0 || to.typmod == from.typmod) {
         return Ok(value);
@@ -55,15 +62,20 @@ fn is_same(one: &Arc<SessionInfo>, other: &Arc<SessionInfo>) -> bool {
 
 /// Whether an expression calls a non-volatile function. Such a function uses its caller's snapshot, so the expression must run as
 /// a query to see earlier writes.
-fn may_look(expr: &Expr) -> bool {
+fn calls_non_volatile_routine(expr: &Expr) -> bool {
     expr.any(&mut |part| matches!(part, Expr::Routine(call) if call.volatility() != Volatility::Volatile))
 }
 
 impl Runner<'_> {
     /// Evaluates a bound expression over `row` and the variables in `used`.
-    pub(super) async fn evaluate(&mut self, expr: &Expr, row: &[Datum], used: &[Use]) -> SqlResult<Datum> {
+    pub(super) async fn evaluate(
+        &mut self,
+        expr: &Expr,
+        row: &[Datum],
+        used: &[VariableUse],
+    ) -> SqlResult<Datum> {
         let params = self.frame.values(used);
-        let snapshot = match &self.seen {
+        let snapshot = match &self.caller_snapshot {
             Some(seen) => seen.clone(),
             None => self.txn.snapshot(),
         };
@@ -72,30 +84,36 @@ impl Runner<'_> {
     }
 
     /// Returns the cached plan of a code fragment, if it is still valid.
-    fn kept(&mut self, id: u32) -> Option<Arc<Planned>> {
+    fn cached_plan(&mut self, id: u32) -> Option<Arc<CachedFragment>> {
         // Transition tables are embedded in the plan, so such plans are not cached.
         let has_tables = !self.frame.tables.is_empty();
         let planned = if has_tables { None } else { Plans::of(&self.ctx).get((self.code.number, id)) }?;
         let is_current = planned.version == self.db.catalog.version(Some(&*self.txn))
             && is_same(&planned.session, self.ctx.shared_session())
-            && self.frame.are(&planned.used, &planned.types);
+            && self.frame.has_types(&planned.used, &planned.types);
         is_current.then_some(planned)
     }
 
     /// Returns a cached plan if it is still valid after its tables have been locked.
-    pub(super) async fn kept_and_locked(&mut self, id: u32) -> SqlResult<Option<Arc<Planned>>> {
-        let Some(planned) = self.kept(id) else { return Ok(None) };
+    pub(super) async fn locked_cached_plan(&mut self, id: u32) -> SqlResult<Option<Arc<CachedFragment>>> {
+        let Some(planned) = self.cached_plan(id) else { return Ok(None) };
         let is_current = match &planned.what {
-            What::Query(prepared) => prepared.lock(self.db, self.txn).await?,
-            What::Value(..) | What::Declared(_) => true,
+            FragmentPlan::Query(prepared) => prepared.lock(self.db, self.txn).await?,
+            FragmentPlan::Value(..) | FragmentPlan::Declared(_) => true,
         };
         Ok(is_current.then_some(planned))
     }
 
-    pub(super) fn keep(&mut self, id: u32, version: u64, used: Vec<Use>, what: What) -> Arc<Planned> {
+    pub(super) fn cache_plan(
+        &mut self,
+        id: u32,
+        version: u64,
+        used: Vec<VariableUse>,
+        what: FragmentPlan,
+    ) -> Arc<CachedFragment> {
         let types = self.frame.types_of(&used);
         let session = self.ctx.shared_session().clone();
-        let planned = Arc::new(Planned { version, session, used, types, what });
+        let planned = Arc::new(CachedFragment { version, session, used, types, what });
         if self.frame.tables.is_empty() {
             Plans::of(&self.ctx).put((self.code.number, id), planned.clone());
         }
@@ -111,8 +129,8 @@ impl Runner<'_> {
     }
 
     /// Returns the plan of an expression, from the cache if possible. `finish` converts the bound expression to the required form.
-    async fn planned(&mut self, fragment: &Fragment, finish: &Finish<'_>) -> SqlResult<Arc<Planned>> {
-        if let Some(kept) = self.kept_and_locked(fragment.id).await? {
+    async fn planned(&mut self, fragment: &Fragment, finish: &Finish<'_>) -> SqlResult<Arc<CachedFragment>> {
+        if let Some(kept) = self.locked_cached_plan(fragment.id).await? {
             return Ok(kept);
         }
         let text = format!("SELECT {}", fragment.text);
@@ -121,20 +139,25 @@ impl Runner<'_> {
             .map_err(|error| error.unplaced().within(format!("SQL expression \"{}\"", fragment.text.trim())))
     }
 
-    async fn plan_expression(&mut self, id: u32, text: &str, finish: &Finish<'_>) -> SqlResult<Arc<Planned>> {
+    async fn plan_expression(
+        &mut self,
+        id: u32,
+        text: &str,
+        finish: &Finish<'_>,
+    ) -> SqlResult<Arc<CachedFragment>> {
         let mut statement = parse(text)?.remove(0);
         let variables = Arc::new(self.frame.variables());
         if let Some(Statement::Query(query)) = statement.tree.as_deref() {
             let mut binder = self.binder(variables.clone())?;
             let version = binder.view.version;
-            if let Some(typed) = binder.lone_value(query)? {
+            if let Some(typed) = binder.query_as_expression(query)? {
                 let (expr, ty) = finish(&mut binder, typed)?;
                 let is_alone = binder.subqueries.is_empty() && binder.tables.is_empty();
-                if is_alone && !expr.has_subquery() && !may_look(&expr) {
-                    binder.check_rights()?;
-                    let used = std::mem::take(&mut binder.used);
+                if is_alone && !expr.has_subquery() && !calls_non_volatile_routine(&expr) {
+                    binder.check_privileges()?;
+                    let used = std::mem::take(&mut binder.used_variables);
                     drop(binder);
-                    return Ok(self.keep(id, version, used, What::Value(expr, ty)));
+                    return Ok(self.cache_plan(id, version, used, FragmentPlan::Value(expr, ty)));
                 }
             }
         }
@@ -144,7 +167,7 @@ impl Runner<'_> {
             let message = format!("query \"{text}\" returned {} columns", prepared.columns.len());
             return Err(SqlError::syntax(message));
         }
-        Ok(self.keep(id, prepared.version(), prepared.used.clone(), What::Query(prepared)))
+        Ok(self.cache_plan(id, prepared.version(), prepared.used.clone(), FragmentPlan::Query(prepared)))
     }
 
     /// Evaluates an expression and returns its value and type.
@@ -153,11 +176,13 @@ impl Runner<'_> {
         self.value_of(&planned).await
     }
 
-    async fn value_of(&mut self, planned: &Planned) -> SqlResult<(Datum, SqlType)> {
+    async fn value_of(&mut self, planned: &CachedFragment) -> SqlResult<(Datum, SqlType)> {
         match &planned.what {
-            What::Value(expr, ty) => Ok((self.evaluate(expr, &[], &planned.used).await?, *ty)),
-            What::Query(prepared) => self.one_value(prepared, &planned.used).await,
-            What::Declared(_) => Err(SqlError::internal("expected an expression, but found a declaration")),
+            FragmentPlan::Value(expr, ty) => Ok((self.evaluate(expr, &[], &planned.used).await?, *ty)),
+            FragmentPlan::Query(prepared) => self.one_value(prepared, &planned.used).await,
+            FragmentPlan::Declared(_) => {
+                Err(SqlError::internal("expected an expression, but found a declaration"))
+            }
         }
     }
 
@@ -165,7 +190,7 @@ impl Runner<'_> {
     pub(super) async fn one_value(
         &mut self,
         prepared: &Arc<Prepared>,
-        used: &[Use],
+        used: &[VariableUse],
     ) -> SqlResult<(Datum, SqlType)> {
         let ty = prepared.columns[0].ty;
         let params = self.frame.values(used);
@@ -183,10 +208,10 @@ impl Runner<'_> {
 
     /// Evaluates an expression and converts the result to `ty`.
     pub(super) async fn value_as(&mut self, fragment: &Fragment, ty: SqlType) -> SqlResult<Datum> {
-        let finish = |binder: &mut Binder<'_>, typed| Ok((binder.as_variable(typed, ty)?, ty));
+        let finish = |binder: &mut Binder<'_>, typed| Ok((binder.coerce_for_variable(typed, ty)?, ty));
         let planned = self.planned(fragment, &finish).await?;
         let (value, from) = self.value_of(&planned).await?;
-        fit(value, from, ty, &self.ctx)
+        coerce_value(value, from, ty, &self.ctx)
     }
 
     /// Evaluates a condition. NULL counts as false.
@@ -207,9 +232,9 @@ impl Runner<'_> {
 
     /// Executes `target := value`.
     pub(super) async fn assign(&mut self, target: &ColumnTarget, value: &Fragment) -> SqlResult<()> {
-        let (place, names, path) = target_of(&self.frame.scopes, target)?;
+        let (place, names, path) = resolve_assignment_target(&self.frame.scopes, target)?;
         let scalar = match &self.frame.slots[place].holds {
-            Holds::Value(ty, _) => Some(*ty),
+            SlotType::Value(ty, _) => Some(*ty),
             _ => None,
         };
         match (scalar, path) {
@@ -223,13 +248,13 @@ impl Runner<'_> {
             }
             _ => {
                 let path = path.to_vec();
-                let finish = |binder: &mut Binder<'_>, typed: Typed| {
+                let finish = |binder: &mut Binder<'_>, typed: TypedExpr| {
                     let ty = typed.ty;
-                    Ok((binder.variable_with_part(&names, &path, typed)?, ty))
+                    Ok((binder.assign_variable_path(&names, &path, typed)?, ty))
                 };
                 let planned = self.planned(value, &finish).await?;
                 match &planned.what {
-                    What::Value(expr, _) => {
+                    FragmentPlan::Value(expr, _) => {
                         let whole = self.evaluate(expr, &[], &planned.used).await?;
                         self.set(place, whole).await
                     }
@@ -244,17 +269,19 @@ impl Runner<'_> {
 
     /// Assigns a value of type `from` to a variable, or to one of its fields or elements.
     pub(super) async fn put(&mut self, target: &ColumnTarget, value: Datum, from: SqlType) -> SqlResult<()> {
-        let (place, names, path) = target_of(&self.frame.scopes, target)?;
+        let (place, names, path) = resolve_assignment_target(&self.frame.scopes, target)?;
         match path {
-            [] => self.put_place(place, value, from).await,
+            [] => self.assign_slot(place, value, from).await,
             [PathStep::Field(field)] if self.frame.slots[place].fields().is_some() => {
                 let slot = &self.frame.slots[place];
-                let Some(shape) = slot.fields().cloned() else { return Err(unassigned(&slot.name)) };
+                let Some(shape) = slot.fields().cloned() else {
+                    return Err(unassigned_record_error(&slot.name));
+                };
                 let Some(n) = shape.fields.iter().position(|known| known.name == *field) else {
                     let message = format!("record \"{}\" has no field \"{field}\"", slot.name);
                     return Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message));
                 };
-                let value = fit(value, from, shape.fields[n].ty, &self.ctx)?;
+                let value = coerce_value(value, from, shape.fields[n].ty, &self.ctx)?;
                 let slot = &mut self.frame.slots[place];
                 slot.check(&Datum::Bool(true))?;
                 let mut values = match &slot.value {
@@ -265,8 +292,8 @@ impl Runner<'_> {
                 slot.value = Datum::record(shape, values);
                 Ok(())
             }
-            [PathStep::Field(_)] if matches!(self.frame.slots[place].holds, Holds::Record) => {
-                Err(unassigned(&self.frame.slots[place].name))
+            [PathStep::Field(_)] if matches!(self.frame.slots[place].holds, SlotType::Record) => {
+                Err(unassigned_record_error(&self.frame.slots[place].name))
             }
             path => {
                 let path = path.to_vec();
@@ -276,14 +303,14 @@ impl Runner<'_> {
         }
     }
 
-    pub(super) async fn put_place(&mut self, place: usize, value: Datum, from: SqlType) -> SqlResult<()> {
+    pub(super) async fn assign_slot(&mut self, place: usize, value: Datum, from: SqlType) -> SqlResult<()> {
         let to = match self.frame.slots[place].holds.clone() {
-            Holds::Value(ty, _) => {
-                let value = fit(value, from, ty, &self.ctx)?;
+            SlotType::Value(ty, _) => {
+                let value = coerce_value(value, from, ty, &self.ctx)?;
                 return self.set(place, value).await;
             }
-            Holds::Row(shape) => Some(shape),
-            Holds::Record => None,
+            SlotType::Row(shape) => Some(shape),
+            SlotType::Record => None,
         };
         match value {
             Datum::Record(row) => self.put_row(place, &row.shape, row.values.clone(), to.as_ref()).await,
@@ -311,7 +338,7 @@ impl Runner<'_> {
         let mut row = Vec::with_capacity(to.fields.len());
         for field in &to.fields {
             row.push(match given.next() {
-                Some((value, own)) => fit(value, own.ty, field.ty, &self.ctx)?,
+                Some((value, own)) => coerce_value(value, own.ty, field.ty, &self.ctx)?,
                 None => Datum::Null,
             });
         }
@@ -322,29 +349,29 @@ impl Runner<'_> {
     pub(super) async fn set(&mut self, place: usize, value: Datum) -> SqlResult<()> {
         let slot: &Slot = &self.frame.slots[place];
         slot.check(&value)?;
-        if let Holds::Value(_, Some(rules)) = &slot.holds {
+        if let SlotType::Value(_, Some(rules)) = &slot.holds {
             let rules = rules.clone();
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, &self.ctx, self.txn, &snapshot);
-            cx.compute(&mut |eval| rules.ask(&value, eval)).await?;
+            cx.compute(&mut |eval| rules.check(&value, eval)).await?;
         }
         self.frame.slots[place].value = value;
         Ok(())
     }
 
     /// Assigns the columns of a row to `targets`. A single row or record variable receives the whole row.
-    pub(super) async fn put_all(
+    pub(super) async fn assign_targets(
         &mut self,
         targets: &[ColumnTarget],
         shape: &Arc<RowShape>,
         row: Option<Vec<Datum>>,
     ) -> SqlResult<()> {
         if let [one] = targets {
-            let (place, _, path) = target_of(&self.frame.scopes, one)?;
+            let (place, _, path) = resolve_assignment_target(&self.frame.scopes, one)?;
             let to = match self.frame.slots[place].holds.clone() {
-                Holds::Row(to) => Some(Some(to)),
-                Holds::Record => Some(None),
-                Holds::Value(..) => None,
+                SlotType::Row(to) => Some(Some(to)),
+                SlotType::Record => Some(None),
+                SlotType::Value(..) => None,
             };
             if let (Some(to), []) = (to, path) {
                 let shape = shape.clone();
@@ -373,9 +400,9 @@ impl Runner<'_> {
     }
 
     /// Resolves the declared type of a variable.
-    pub(super) fn declared(&mut self, id: u32, ty: &DataType) -> SqlResult<Holds> {
-        if let Some(kept) = self.kept(id)
-            && let What::Declared(holds) = &kept.what
+    pub(super) fn declared(&mut self, id: u32, ty: &DataType) -> SqlResult<SlotType> {
+        if let Some(kept) = self.cached_plan(id)
+            && let FragmentPlan::Declared(holds) = &kept.what
         {
             return Ok(holds.clone());
         }
@@ -383,10 +410,10 @@ impl Runner<'_> {
         if let DataType::Collated(of, collation) = ty
             && let DataType::Of(names) = &**of
             && self.frame.variables().find(names).is_some()
-            && let Holds::Value(ty, rules) = self.declared(id, of)?
+            && let SlotType::Value(ty, rules) = self.declared(id, of)?
         {
             let binder = self.binder(Arc::new(self.frame.variables()))?;
-            return Ok(Holds::Value(binder.collated_variable(ty, collation)?, rules));
+            return Ok(SlotType::Value(binder.collated_variable(ty, collation)?, rules));
         }
         let variables = self.frame.variables();
         if let DataType::Of(names) = ty
@@ -397,25 +424,27 @@ impl Runner<'_> {
                 ([], _) => Ok(slot.holds.clone()),
                 ([field], Some(shape)) => {
                     let found = shape.fields.iter().find(|known| known.name == *field);
-                    found.map(|field| Holds::Value(field.ty, None)).ok_or_else(|| unassigned(&slot.name))
+                    found
+                        .map(|field| SlotType::Value(field.ty, None))
+                        .ok_or_else(|| unassigned_record_error(&slot.name))
                 }
-                _ => Err(unassigned(&slot.name)),
+                _ => Err(unassigned_record_error(&slot.name)),
             };
         }
         let mut binder = self.binder(Arc::new(variables))?;
         let version = binder.view.version;
         let (ty, rules) = binder.variable_type(ty)?;
         drop(binder);
-        let holds = match (self.holding(ty), rules) {
-            (Holds::Value(ty, _), rules) => Holds::Value(ty, rules),
+        let holds = match (self.slot_type_for(ty), rules) {
+            (SlotType::Value(ty, _), rules) => SlotType::Value(ty, rules),
             (other, _) => other,
         };
-        self.keep(id, version, Vec::new(), What::Declared(holds.clone()));
+        self.cache_plan(id, version, Vec::new(), FragmentPlan::Declared(holds.clone()));
         Ok(holds)
     }
 
     /// Appends rows to the result of a set-returning function.
-    pub(super) async fn give_all(&mut self, rows: RowBatch) -> SqlResult<()> {
+    pub(super) async fn append_result_rows(&mut self, rows: RowBatch) -> SqlResult<()> {
         let Some(returned) = &mut self.rows else { return Ok(()) };
         let snapshot = self.txn.snapshot();
         returned.add(rows, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use sextant_parser::plpgsql::Conflict;
-use sextant_query::bind::{GivenTable, Use, VariableNames, VariableType, Variables};
+use sextant_query::bind::{TransitionTable, VariableNames, VariableType, VariableUse, Variables};
 use sextant_query::expr::DomainRules;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 /// The declared type of a PL/pgSQL variable.
 #[derive(Debug, Clone)]
-pub(super) enum Holds {
+pub(super) enum SlotType {
     /// A scalar type, with its constraints if it is a domain.
     Value(SqlType, Option<Arc<DomainRules>>),
     /// A row type with fixed columns.
@@ -22,7 +22,7 @@ pub(super) enum Holds {
 #[derive(Debug, Clone)]
 pub(super) struct Slot {
     pub(super) name: String,
-    pub(super) holds: Holds,
+    pub(super) holds: SlotType,
     pub(super) value: Datum,
     /// The row type currently held, if this is a `record` variable.
     pub(super) shape: Option<Arc<RowShape>>,
@@ -39,13 +39,13 @@ pub(super) struct Frame {
     pub(super) arguments: Vec<usize>,
     pub(super) conflict: Conflict,
     /// The transition tables of a trigger.
-    pub(super) tables: Vec<GivenTable>,
+    pub(super) tables: Vec<TransitionTable>,
 }
 
 impl Slot {
-    pub(super) fn new(name: &str, holds: Holds, value: Datum) -> Slot {
+    pub(super) fn new(name: &str, holds: SlotType, value: Datum) -> Slot {
         let shape = match (&holds, &value) {
-            (Holds::Record, Datum::Record(record)) => Some(record.shape.clone()),
+            (SlotType::Record, Datum::Record(record)) => Some(record.shape.clone()),
             _ => None,
         };
         Slot { name: name.to_owned(), holds, value, shape, constant: false, not_null: false }
@@ -57,18 +57,18 @@ impl Slot {
 
     pub(super) fn of_type(&self) -> VariableType {
         match (&self.holds, &self.shape) {
-            (Holds::Value(ty, _), _) => VariableType::Value(*ty),
-            (Holds::Row(shape), _) | (Holds::Record, Some(shape)) => VariableType::Row(shape.clone()),
-            (Holds::Record, None) => VariableType::Unassigned,
+            (SlotType::Value(ty, _), _) => VariableType::Value(*ty),
+            (SlotType::Row(shape), _) | (SlotType::Record, Some(shape)) => VariableType::Row(shape.clone()),
+            (SlotType::Record, None) => VariableType::Unassigned,
         }
     }
 
     /// Returns the variable's current row type, or `None` for a scalar or an unassigned record.
     pub(super) fn fields(&self) -> Option<&Arc<RowShape>> {
         match &self.holds {
-            Holds::Value(..) => None,
-            Holds::Row(shape) => Some(shape),
-            Holds::Record => self.shape.as_ref(),
+            SlotType::Value(..) => None,
+            SlotType::Row(shape) => Some(shape),
+            SlotType::Record => self.shape.as_ref(),
         }
     }
 
@@ -135,14 +135,14 @@ impl Frame {
     }
 
     /// Returns the current types of the variables that a statement uses.
-    pub(super) fn types_of(&self, used: &[Use]) -> Vec<VariableType> {
+    pub(super) fn types_of(&self, used: &[VariableUse]) -> Vec<VariableType> {
         used.iter().map(|one| self.slots[one.variable].of_type()).collect()
     }
 
     /// Whether the variables in `used` still have these types.
-    pub(super) fn are(&self, used: &[Use], types: &[VariableType]) -> bool {
+    pub(super) fn has_types(&self, used: &[VariableUse], types: &[VariableType]) -> bool {
         used.iter().zip(types).all(|(one, ty)| match (self.slots.get(one.variable), ty) {
-            (Some(Slot { holds: Holds::Value(own, _), .. }), VariableType::Value(ty)) => own == ty,
+            (Some(Slot { holds: SlotType::Value(own, _), .. }), VariableType::Value(ty)) => own == ty,
             (Some(slot), ty) => match (slot.fields(), ty) {
                 (Some(own), VariableType::Row(shape)) => Arc::ptr_eq(own, shape) || own == shape,
                 _ => false,
@@ -152,8 +152,8 @@ impl Frame {
     }
 
     /// Returns the current values of the variables in `used`, as statement parameters.
-    pub(super) fn values(&self, used: &[Use]) -> Vec<Datum> {
-        let value = |one: &Use| {
+    pub(super) fn values(&self, used: &[VariableUse]) -> Vec<Datum> {
+        let value = |one: &VariableUse| {
             let value = &self.slots[one.variable].value;
             match one.field {
                 None => value.clone(),

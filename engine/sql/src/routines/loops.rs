@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_executor::{Returned, ReturnedRows};
+use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::ast::ColumnTarget;
 use sextant_parser::plpgsql::{Fragment, Statement, StatementKind as K};
 use sextant_query::parse::parse;
 use sextant_tables::turn;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::frame::{Holds, Slot};
-use super::plans::What;
+use super::frame::{Slot, SlotType};
+use super::plans::FragmentPlan;
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use super::statement::Flow;
@@ -25,22 +25,22 @@ const FIRST_PREFETCH: usize = 10;
 const PREFETCH: usize = 50;
 
 /// What a loop does after one iteration.
-pub(super) enum Turn {
+pub(super) enum LoopControl {
     /// Run the next iteration.
     Again,
     /// Leave the loop and continue after it.
-    Over,
+    Break,
     /// Leave the loop and pass the control flow to an enclosing statement.
-    Away(Flow),
+    Propagate(Flow),
 }
 
-pub(super) fn turn_of(flow: Flow, label: Option<&String>) -> Turn {
+pub(super) fn loop_control(flow: Flow, label: Option<&String>) -> LoopControl {
     match flow {
-        Flow::Next | Flow::Continue(None) => Turn::Again,
-        Flow::Exit(None) => Turn::Over,
-        Flow::Continue(Some(to)) if Some(&to) == label => Turn::Again,
-        Flow::Exit(Some(to)) if Some(&to) == label => Turn::Over,
-        other => Turn::Away(other),
+        Flow::Next | Flow::Continue(None) => LoopControl::Again,
+        Flow::Exit(None) => LoopControl::Break,
+        Flow::Continue(Some(to)) if Some(&to) == label => LoopControl::Again,
+        Flow::Exit(Some(to)) if Some(&to) == label => LoopControl::Break,
+        other => LoopControl::Propagate(other),
     }
 }
 
@@ -57,7 +57,7 @@ impl Runner<'_> {
                 let planned = self.statement_planned(query).await;
                 let planned = planned.map_err(|error| within_statement(error, &query.text))?;
                 let Ok(planned) = planned else { return Err(SqlError::syntax("FOR without a query")) };
-                let What::Query(prepared) = &planned.what else {
+                let FragmentPlan::Query(prepared) = &planned.what else {
                     return Err(SqlError::internal("expected a query, but found an expression"));
                 };
                 let params = self.frame.values(&planned.used);
@@ -99,16 +99,16 @@ impl Runner<'_> {
     ) -> SqlResult<Flow> {
         loop {
             // Yield explicitly, because an empty loop body never would.
-            turn::give_way().await;
+            turn::yield_if_due().await;
             if let Some(condition) = condition
                 && !self.condition(condition).await?
             {
                 return Ok(Flow::Next);
             }
-            match turn_of(self.inner(body).await?, label) {
-                Turn::Again => {}
-                Turn::Over => return Ok(Flow::Next),
-                Turn::Away(flow) => return Ok(flow),
+            match loop_control(self.inner(body).await?, label) {
+                LoopControl::Again => {}
+                LoopControl::Break => return Ok(Flow::Next),
+                LoopControl::Propagate(flow) => return Ok(flow),
             }
         }
     }
@@ -141,17 +141,17 @@ impl Runner<'_> {
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
         }
         let (mut any, before) = (false, self.frame.open(label.map(String::as_str)));
-        let holds = Holds::Value(SqlType::INT4, None);
+        let holds = SlotType::Value(SqlType::INT4, None);
         let place = self.frame.declare(Slot::new(variable, holds, Datum::Null));
         let mut leads = Flow::Next;
         while if reverse { number >= last } else { number <= last } {
-            turn::give_way_often().await;
+            turn::yield_if_due_amortized().await;
             any = true;
             self.frame.slots[place].value = Datum::Int4(number);
-            match turn_of(self.inner(body).await?, label) {
-                Turn::Again => {}
-                Turn::Over => break,
-                Turn::Away(flow) => {
+            match loop_control(self.inner(body).await?, label) {
+                LoopControl::Again => {}
+                LoopControl::Break => break,
+                LoopControl::Propagate(flow) => {
                     leads = flow;
                     break;
                 }
@@ -161,7 +161,7 @@ impl Runner<'_> {
             number = next;
         }
         self.frame.close(before);
-        self.found(any);
+        self.set_found(any);
         Ok(leads)
     }
 
@@ -177,7 +177,7 @@ impl Runner<'_> {
         }
         let (shape, mut any) = (shape_of(&prepared.columns), false);
         let mut execution = self.execution(prepared, params)?;
-        let mut kept = match self.ctx.may_end() && self.code.may_end {
+        let mut kept = match self.ctx.may_end_transaction() && self.code.may_end_transaction {
             true => {
                 let kept = self.read_all(&mut execution, shape.fields.len()).await;
                 Some(kept.map_err(|error| within_statement(error, text))?)
@@ -190,29 +190,29 @@ impl Runner<'_> {
             let batch = match &mut kept {
                 Some(rows) => rows.next().await,
                 // PostgreSQL does not prefetch where a procedure could commit.
-                None if self.ctx.may_end() => execution.next_batch(self.txn).await,
+                None if self.ctx.may_end_transaction() => execution.next_batch(self.txn).await,
                 None => self.fetch_at_least(&mut execution, std::mem::replace(&mut prefetch, PREFETCH)).await,
             };
             let Some(batch) = batch.map_err(|error| within_statement(error, text))? else { break };
             for row in batch.into_rows() {
                 any = true;
-                self.put_all(targets, &shape, Some(row)).await?;
-                match turn_of(self.inner(body).await?, label) {
-                    Turn::Again => {}
-                    Turn::Over => break 'rows,
-                    Turn::Away(flow) => {
+                self.assign_targets(targets, &shape, Some(row)).await?;
+                match loop_control(self.inner(body).await?, label) {
+                    LoopControl::Again => {}
+                    LoopControl::Break => break 'rows,
+                    LoopControl::Propagate(flow) => {
                         leads = flow;
                         break 'rows;
                     }
                 }
             }
         }
-        execution.hand_on_notices();
+        execution.forward_notices();
         self.frame.close(before);
         if !any {
-            self.put_all(targets, &shape, None).await?;
+            self.assign_targets(targets, &shape, None).await?;
         }
-        self.found(any);
+        self.set_found(any);
         Ok(leads)
     }
 
@@ -233,7 +233,7 @@ impl Runner<'_> {
 
     /// Materializes all rows of a query, because the loop body may end the transaction.
     async fn read_all(&mut self, execution: &mut Execution, width: usize) -> SqlResult<ReturnedRows> {
-        let mut all = Returned::new(width);
+        let mut all = ReturnedRowsBuilder::new(width);
         while let Some(batch) = execution.next_batch(self.txn).await? {
             let snapshot = self.txn.snapshot();
             all.add(batch, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await?;
@@ -271,7 +271,7 @@ impl Runner<'_> {
         let of = if slice == 0 { element } else { ty };
         let (mut any, mut leads) = (false, Flow::Next);
         for part in array.items.chunks(size.max(1)) {
-            turn::give_way_often().await;
+            turn::yield_if_due_amortized().await;
             any = true;
             let value = match (slice, part) {
                 (0, [one]) => one.clone(),
@@ -280,23 +280,23 @@ impl Runner<'_> {
             match (targets, value) {
                 ([target], value) => self.put(target, value, of).await?,
                 (_, Datum::Record(row)) => {
-                    self.put_all(targets, &row.shape, Some(row.values.clone())).await?;
+                    self.assign_targets(targets, &row.shape, Some(row.values.clone())).await?;
                 }
                 _ => {
                     let message = "FOREACH loop variable list needs an array of rows";
                     return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
                 }
             }
-            match turn_of(self.inner(body).await?, label) {
-                Turn::Again => {}
-                Turn::Over => break,
-                Turn::Away(flow) => {
+            match loop_control(self.inner(body).await?, label) {
+                LoopControl::Again => {}
+                LoopControl::Break => break,
+                LoopControl::Propagate(flow) => {
                     leads = flow;
                     break;
                 }
             }
         }
-        self.found(any);
+        self.set_found(any);
         Ok(leads)
     }
 }

@@ -46,11 +46,11 @@ mod trigger;
 use std::sync::Arc;
 
 pub(crate) use check::{check_body, checked_block};
-use sextant_executor::routines::{Fired, Routines};
+use sextant_executor::routines::{Routines, TriggerCall};
 use sextant_executor::{Cx, ReturnedRows};
 use sextant_query::expr::Callee;
-use sextant_query::routine_body::Code;
-pub(crate) use sextant_query::session::changed_settings::take_path;
+use sextant_query::routine_body::ParsedBody;
+pub(crate) use sextant_query::session::changed_settings::apply_routine_search_path;
 use sextant_query::{CursorInfo, OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, sqlstate};
@@ -85,10 +85,14 @@ impl Routines for Interpreter {
     }
 
     fn cursor(&self, txn: &Transaction, name: &str) -> Option<CursorInfo> {
-        crate::cursors::named(txn, name)
+        crate::cursors::find_for_current_of(txn, name)
     }
 
-    fn fire<'a>(&self, fired: Fired<'a>, cx: &'a mut Cx<'_>) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>> {
+    fn fire<'a>(
+        &self,
+        fired: TriggerCall<'a>,
+        cx: &'a mut Cx<'_>,
+    ) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>> {
         Box::pin(trigger::run(fired, cx))
     }
 }
@@ -108,7 +112,7 @@ pub(crate) fn run_block<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,
-    code: &'a Arc<Code>,
+    code: &'a Arc<ParsedBody>,
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(runner::run_block(db, ctx, txn, code))
 }

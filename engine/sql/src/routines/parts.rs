@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, Literal, PathStep, Subscript};
-use sextant_query::bind::{Typed, Use};
+use sextant_query::bind::{TypedExpr, VariableUse};
 use sextant_query::expr::Expr;
 use sextant_query::parse::parse;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
@@ -24,7 +24,7 @@ impl Runner<'_> {
         let bound = match self.bound_part(names, path, from)? {
             Some(bound) => Some(bound),
             None => {
-                let settled = self.settled(path).await?;
+                let settled = self.evaluate_subscripts(path).await?;
                 self.bound_part(names, &settled, from)?
             }
         };
@@ -39,16 +39,16 @@ impl Runner<'_> {
         names: &[String],
         path: &[PathStep],
         from: SqlType,
-    ) -> SqlResult<Option<(Expr, Vec<Use>)>> {
+    ) -> SqlResult<Option<(Expr, Vec<VariableUse>)>> {
         let variables = Arc::new(self.frame.variables());
         let mut binder = self.binder(variables)?;
-        let expr = binder.variable_with_part(names, path, Typed::new(Expr::Column(0), from))?;
+        let expr = binder.assign_variable_path(names, path, TypedExpr::new(Expr::Column(0), from))?;
         let is_ready = binder.subqueries.is_empty() && !expr.has_subquery();
-        Ok(is_ready.then(|| (expr, std::mem::take(&mut binder.used))))
+        Ok(is_ready.then(|| (expr, std::mem::take(&mut binder.used_variables))))
     }
 
     /// Returns `path` with each subscript replaced by its value.
-    async fn settled(&mut self, path: &[PathStep]) -> SqlResult<Vec<PathStep>> {
+    async fn evaluate_subscripts(&mut self, path: &[PathStep]) -> SqlResult<Vec<PathStep>> {
         let mut settled = path.to_vec();
         for step in &mut settled {
             let parts: Vec<&mut ast::Expr> = match step {

@@ -5,41 +5,41 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_query::bind::{Use, VariableType};
+use sextant_query::bind::{VariableType, VariableUse};
 use sextant_query::expr::Expr;
 use sextant_query::{SessionContext, SessionInfo};
 use sextant_values::SqlType;
 
-use super::frame::Holds;
+use super::frame::SlotType;
 use crate::Prepared;
 
 /// The maximum number of cached plans. The cache is cleared when it is full.
 const PLANS_MAX: usize = 4000;
 
 /// A cache key: the number of a routine's compiled code, and the ID of a fragment in it.
-pub(super) type Place = (u64, u32);
+pub(super) type PlanKey = (u64, u32);
 
 /// A session's cache of plans for routine statements and expressions.
 #[derive(Default)]
-pub(crate) struct Plans(Mutex<HashMap<Place, Arc<Planned>>>);
+pub(crate) struct Plans(Mutex<HashMap<PlanKey, Arc<CachedFragment>>>);
 
 /// The plan of one statement, expression or declaration in a routine.
-pub(super) struct Planned {
+pub(super) struct CachedFragment {
     /// The catalog version at planning time. `session` holds the settings at that time.
     pub(super) version: u64,
     pub(super) session: Arc<SessionInfo>,
     /// The variables that the plan uses. `types` holds their types at planning time.
-    pub(super) used: Vec<Use>,
+    pub(super) used: Vec<VariableUse>,
     pub(super) types: Vec<VariableType>,
-    pub(super) what: What,
+    pub(super) what: FragmentPlan,
 }
 
-pub(super) enum What {
+pub(super) enum FragmentPlan {
     /// An expression that references only variables.
     Value(Expr, SqlType),
     Query(Arc<Prepared>),
     /// The resolved type of a declared variable.
-    Declared(Holds),
+    Declared(SlotType),
 }
 
 impl Plans {
@@ -48,11 +48,11 @@ impl Plans {
         ctx.plans().get_or_init(Plans::default)
     }
 
-    pub(super) fn get(&self, place: Place) -> Option<Arc<Planned>> {
+    pub(super) fn get(&self, place: PlanKey) -> Option<Arc<CachedFragment>> {
         self.0.lock().get(&place).cloned()
     }
 
-    pub(super) fn put(&self, place: Place, planned: Arc<Planned>) {
+    pub(super) fn put(&self, place: PlanKey, planned: Arc<CachedFragment>) {
         let mut kept = self.0.lock();
         if kept.len() >= PLANS_MAX {
             kept.clear();

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use crate::set_constraints;
 use sextant_parser::plpgsql::{Fragment, Into};
-use sextant_query::bind::Use;
+use sextant_query::bind::VariableUse;
 use sextant_query::parse::parse;
 use sextant_query::{Column, ParsedStatement, Reindexed, StatementKind, checkpoint};
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, sqlstate};
 
-use super::plans::{Planned, What};
+use super::plans::{CachedFragment, FragmentPlan};
 use super::runner::Runner;
 use super::{procedure, refused};
 use crate::prepare::{Execution, execute, prepare};
@@ -33,7 +33,7 @@ fn as_query(statement: ParsedStatement) -> SqlResult<ParsedStatement> {
 }
 
 /// Returns the error for a statement that is not allowed in PL/pgSQL, or `None` if it is allowed.
-pub(super) fn not_here(kind: &StatementKind) -> Option<SqlError> {
+pub(super) fn disallowed_statement_error(kind: &StatementKind) -> Option<SqlError> {
     use StatementKind as K;
     let message = match kind {
         K::Commit { .. }
@@ -52,7 +52,7 @@ impl Runner<'_> {
     /// Starts a planned statement. Rejects writes in a non-volatile function or a read-only transaction.
     pub(super) fn execution(&mut self, prepared: &Arc<Prepared>, params: Vec<Datum>) -> SqlResult<Execution> {
         self.has_just_begun = false;
-        if self.seen.is_some()
+        if self.caller_snapshot.is_some()
             && let Some(what) = prepared.writing()
         {
             let message = format!("{what} is not allowed in a non-volatile function");
@@ -62,14 +62,14 @@ impl Runner<'_> {
             prepared.writing().map_or(Ok(()), |what| self.ctx.refuse_if_read_only(&what))?;
         }
         let execution = execute(self.db, &self.ctx, self.txn, prepared, params);
-        Ok(execution.seeing(self.seen.clone()))
+        Ok(execution.with_snapshot(self.caller_snapshot.clone()))
     }
 
     /// Plans a statement. A utility statement, which has no plan, is returned parsed in the inner `Err`.
     pub(super) async fn statement_planned(
         &mut self,
         fragment: &Fragment,
-    ) -> SqlResult<Result<Arc<Planned>, ParsedStatement>> {
+    ) -> SqlResult<Result<Arc<CachedFragment>, ParsedStatement>> {
         self.planned_with(fragment, false).await
     }
 
@@ -77,7 +77,7 @@ impl Runner<'_> {
     pub(super) async fn cursor_planned(
         &mut self,
         fragment: &Fragment,
-    ) -> SqlResult<Result<Arc<Planned>, ParsedStatement>> {
+    ) -> SqlResult<Result<Arc<CachedFragment>, ParsedStatement>> {
         self.planned_with(fragment, true).await
     }
 
@@ -85,22 +85,22 @@ impl Runner<'_> {
         &mut self,
         fragment: &Fragment,
         with_places: bool,
-    ) -> SqlResult<Result<Arc<Planned>, ParsedStatement>> {
-        if let Some(kept) = self.kept_and_locked(fragment.id).await? {
+    ) -> SqlResult<Result<Arc<CachedFragment>, ParsedStatement>> {
+        if let Some(kept) = self.locked_cached_plan(fragment.id).await? {
             return Ok(Ok(kept));
         }
         let mut statement = as_query(parse(&fragment.text)?.remove(0))?;
-        if let Some(error) = not_here(&statement.kind) {
+        if let Some(error) = disallowed_statement_error(&statement.kind) {
             return Err(error);
         }
         if !statement.kind.is_executed() {
             return Ok(Err(statement));
         }
-        statement.with_places = with_places;
+        statement.returns_row_ids = with_places;
         statement.variables = Some(Arc::new(self.frame.variables()));
         let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, &[]).await?;
         let (version, used) = (prepared.version(), prepared.used.clone());
-        Ok(Ok(self.keep(fragment.id, version, used, What::Query(prepared))))
+        Ok(Ok(self.cache_plan(fragment.id, version, used, FragmentPlan::Query(prepared))))
     }
 
     /// Runs a static SQL statement.
@@ -112,19 +112,19 @@ impl Runner<'_> {
     async fn run_sql(&mut self, fragment: &Fragment, into: Option<&Into>) -> SqlResult<()> {
         match self.statement_planned(fragment).await? {
             Ok(planned) => {
-                let What::Query(prepared) = &planned.what else {
+                let FragmentPlan::Query(prepared) = &planned.what else {
                     return Err(SqlError::internal("expected a statement, but found an expression"));
                 };
                 self.run_prepared(prepared, &planned.used, into).await
             }
-            Err(statement) => self.steer(&statement).await,
+            Err(statement) => self.run_utility(&statement).await,
         }
     }
 
     async fn run_prepared(
         &mut self,
         prepared: &Arc<Prepared>,
-        used: &[Use],
+        used: &[VariableUse],
         into: Option<&Into>,
     ) -> SqlResult<()> {
         let params = self.frame.values(used);
@@ -170,11 +170,11 @@ impl Runner<'_> {
                 break;
             }
         }
-        execution.hand_on_notices();
+        execution.forward_notices();
         self.count = if is_query { count } else { execution.count() };
         let Some(into) = into else {
             if !prepared.is_utility() {
-                self.found(self.count > 0);
+                self.set_found(self.count > 0);
             }
             return Ok(());
         };
@@ -187,8 +187,8 @@ impl Runner<'_> {
                 .hint("Make sure the query returns a single row, or use LIMIT 1."));
         }
         self.count = u64::from(first.is_some());
-        self.found(first.is_some());
-        self.put_all(&into.targets, &shape_of(&prepared.columns), first).await
+        self.set_found(first.is_some());
+        self.assign_targets(&into.targets, &shape_of(&prepared.columns), first).await
     }
 
     /// Returns the slot and value of FOUND, to restore after statements that must not change it.
@@ -203,7 +203,7 @@ impl Runner<'_> {
     }
 
     /// Sets FOUND.
-    pub(super) fn found(&mut self, found: bool) {
+    pub(super) fn set_found(&mut self, found: bool) {
         if let Some(place) = self.frame.find("found") {
             self.frame.slots[place].value = Datum::Bool(found);
         }
@@ -212,7 +212,7 @@ impl Runner<'_> {
     /// Executes PERFORM.
     pub(super) async fn perform(&mut self, fragment: &Fragment) -> SqlResult<()> {
         let text = format!("SELECT {}", fragment.text.trim());
-        let planned = match self.kept_and_locked(fragment.id).await? {
+        let planned = match self.locked_cached_plan(fragment.id).await? {
             Some(kept) => kept,
             None => {
                 let query = Fragment { text: text.clone(), id: fragment.id };
@@ -222,7 +222,7 @@ impl Runner<'_> {
                 }
             }
         };
-        let What::Query(prepared) = &planned.what else {
+        let FragmentPlan::Query(prepared) = &planned.what else {
             return Err(SqlError::internal("expected a statement, but found an expression"));
         };
         let params = self.frame.values(&planned.used);
@@ -272,11 +272,11 @@ impl Runner<'_> {
         for statement in parse(text)? {
             let mut statement = as_query(statement)?;
             self.follow_settings()?;
-            if let Some(error) = not_here(&statement.kind) {
+            if let Some(error) = disallowed_statement_error(&statement.kind) {
                 return Err(error);
             }
             if !statement.kind.is_executed() {
-                self.steer(&statement).await?;
+                self.run_utility(&statement).await?;
                 continue;
             }
             statement.variables = self.frame.only_tables();
@@ -288,7 +288,7 @@ impl Runner<'_> {
     }
 
     /// Runs a utility statement such as SET or NOTIFY, if it is allowed in a function.
-    pub(super) async fn steer(&mut self, statement: &ParsedStatement) -> SqlResult<()> {
+    pub(super) async fn run_utility(&mut self, statement: &ParsedStatement) -> SqlResult<()> {
         self.has_just_begun &=
             matches!(statement.kind, StatementKind::SetTransaction { .. } | StatementKind::Set { .. });
         match &statement.kind {
@@ -327,7 +327,7 @@ impl Runner<'_> {
                 if matches!(spec.of, Reindexed::Index | Reindexed::Table) && !spec.concurrently =>
             {
                 let notices = reindex(self.db, &self.ctx, self.txn, spec).await?;
-                notices.into_iter().for_each(|notice| self.ctx.tell(notice));
+                notices.into_iter().for_each(|notice| self.ctx.queue_notice(notice));
                 Ok(())
             }
             StatementKind::Checkpoint => checkpoint(self.db, &self.ctx),

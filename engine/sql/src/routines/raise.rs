@@ -68,7 +68,7 @@ impl Runner<'_> {
             // By default these levels are not sent to the client, so they are discarded.
             Level::Log | Level::Debug => return Ok(()),
         };
-        self.ctx.tell(Notice { severity, fields: error });
+        self.ctx.queue_notice(Notice { severity, fields: error });
         Ok(())
     }
 

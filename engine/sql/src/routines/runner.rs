@@ -2,21 +2,21 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Commented, Names, RoutineInfo, RowBatch, signature};
+use sextant_catalog::{NameResolver, ObjectAddress, RoutineInfo, RowBatch, signature};
 use sextant_executor::modify::loading;
-use sextant_executor::{Cx, Returned, ReturnedRows};
+use sextant_executor::{Cx, ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::plpgsql::Conflict;
 use sextant_query::expr::Callee;
-use sextant_query::routine_body::{Code, Kind, code_of};
-use sextant_query::session::changed_settings::{Before, configure};
+use sextant_query::routine_body::{Kind, ParsedBody, parsed_body};
+use sextant_query::session::changed_settings::{SavedSettings, apply_routine_settings};
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
 use super::cursor::Cursors;
-use super::evaluate::fit;
-use super::frame::{Frame, Holds, Slot};
+use super::evaluate::coerce_value;
+use super::frame::{Frame, Slot, SlotType};
 use super::statement::Flow;
 use crate::check;
 use crate::routines::plain_cx;
@@ -29,7 +29,7 @@ pub(super) struct Outcome {
 }
 
 /// The type and form of the result that a call must return.
-pub(super) struct Wanted {
+pub(super) struct ResultSpec {
     pub(super) ty: SqlType,
     /// The result columns, if the result is a row.
     pub(super) columns: Option<Arc<RowShape>>,
@@ -45,18 +45,18 @@ pub(super) struct Runner<'a> {
     pub(super) ctx: SessionContext,
     pub(super) txn: &'a mut Transaction,
     /// The calling statement's snapshot, if the routine is not volatile.
-    pub(super) seen: Option<Snapshot>,
-    pub(super) code: Arc<Code>,
+    pub(super) caller_snapshot: Option<Snapshot>,
+    pub(super) code: Arc<ParsedBody>,
     pub(super) frame: Frame,
-    pub(super) wanted: Wanted,
+    pub(super) result_spec: ResultSpec,
     pub(super) value: Datum,
-    pub(super) rows: Option<Returned>,
+    pub(super) rows: Option<ReturnedRowsBuilder>,
     /// The number of rows that the last statement processed (ROW_COUNT).
     pub(super) count: u64,
     /// The errors that exception handlers are currently handling, innermost last.
     pub(super) caught: Vec<SqlError>,
     /// Whether the propagating error already has this routine's context line.
-    pub(super) is_placed: bool,
+    pub(super) has_error_context: bool,
     /// Whether the routine has just started a new transaction and at most set its modes.
     pub(super) has_just_begun: bool,
     /// The routine's name as shown in error context.
@@ -64,12 +64,12 @@ pub(super) struct Runner<'a> {
     pub(super) cursors: Cursors,
 }
 
-impl Wanted {
+impl ResultSpec {
     /// Returns the expected result of a call to `callee`.
-    fn of(callee: &Callee, declared: Option<&Arc<RowShape>>, names: &Names<'_>) -> Wanted {
+    fn of(callee: &Callee, declared: Option<&Arc<RowShape>>, names: &NameResolver<'_>) -> ResultSpec {
         let ty = callee.result;
         let of_type = || if ty.is_composite() { names.row_shape(ty.oid) } else { None };
-        Wanted {
+        ResultSpec {
             ty,
             columns: callee.shape.clone().or_else(|| declared.cloned()).or_else(of_type),
             gives_rows: callee.routine.gives_rows,
@@ -94,27 +94,27 @@ pub(super) async fn run(
 ) -> SqlResult<Outcome> {
     let routine = &callee.routine;
     // Finish any pending bulk load, because the routine may read rows that the statement has inserted.
-    loading::settle(cx.txn).await?;
+    loading::flush_pending_keys(cx.txn).await?;
     if check::implements(routine) {
         let rows = Box::pin(check::run(routine, &args, cx)).await?;
         return Ok(Outcome { value: Datum::Null, rows: Some(rows) });
     }
-    let code = code_of(routine)?;
-    let mut ctx = cx.ctx.deeper()?;
+    let code = parsed_body(routine)?;
+    let mut ctx = cx.ctx.in_nested_call()?;
     if !routine.is_procedure || routine.definer || !routine.settings.is_empty() {
         ctx.let_end(false);
     }
-    let before = configured(&mut ctx, routine, cx)?;
+    let before = apply_role_and_settings(&mut ctx, routine, cx)?;
     let seen = (routine.volatility != Volatility::Volatile).then(|| cx.snapshot.clone());
     let suspended = cx.txn.suspend();
-    let wanted = Wanted::of(callee, rows.flatten(), &cx.ctx.names());
+    let wanted = ResultSpec::of(callee, rows.flatten(), &cx.ctx.names());
     let width = wanted.width();
     let outcome = {
         let mut runner = Runner::new(cx.db, ctx, cx.txn, code.clone(), wanted);
-        runner.seen = seen;
+        runner.caller_snapshot = seen;
         runner.name = signature(&cx.ctx.names(), routine);
         if callee.routine.gives_rows || rows.is_some() {
-            runner.rows = Some(Returned::new(width));
+            runner.rows = Some(ReturnedRowsBuilder::new(width));
         }
         let result = match &code.kind {
             Kind::Sql(statements) => Box::pin(runner.run_statements(statements, callee, args)).await,
@@ -139,16 +139,16 @@ pub(super) async fn run_block(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     txn: &mut Transaction,
-    code: &Arc<Code>,
+    code: &Arc<ParsedBody>,
 ) -> SqlResult<()> {
-    let wanted = Wanted {
+    let wanted = ResultSpec {
         ty: SqlType::VOID,
         columns: None,
         gives_rows: false,
         outputs: Vec::new(),
         is_trigger: false,
     };
-    let mut runner = Runner::new(db, ctx.deeper()?, txn, code.clone(), wanted);
+    let mut runner = Runner::new(db, ctx.in_nested_call()?, txn, code.clone(), wanted);
     runner.name = "inline_code_block".to_owned();
     let Kind::Block(function) = &code.kind else { return Err(SqlError::internal("DO without a block")) };
     runner.frame.conflict = function.conflict;
@@ -162,22 +162,22 @@ impl<'a> Runner<'a> {
         db: &'a Arc<OpenDatabase>,
         ctx: SessionContext,
         txn: &'a mut Transaction,
-        code: Arc<Code>,
-        wanted: Wanted,
+        code: Arc<ParsedBody>,
+        wanted: ResultSpec,
     ) -> Runner<'a> {
         Runner {
             db,
             ctx,
             txn,
-            seen: None,
+            caller_snapshot: None,
             code,
             frame: Frame { conflict: Conflict::Error, ..Frame::default() },
-            wanted,
+            result_spec: wanted,
             value: Datum::Null,
             rows: None,
             count: 0,
             caught: Vec::new(),
-            is_placed: false,
+            has_error_context: false,
             has_just_begun: false,
             name: String::new(),
             cursors: Cursors::default(),
@@ -199,7 +199,7 @@ impl<'a> Runner<'a> {
                     (Datum::Null, column.map(|column| column.ty).or(alone).unwrap_or(parameter.of.ty))
                 }
             };
-            let holds = self.holding(ty);
+            let holds = self.slot_type_for(ty);
             let name = parameter.name.clone().unwrap_or_else(|| format!("${}", n + 1));
             let place = self.frame.declare(Slot::new(&name, holds, value));
             if parameter.name.is_some() {
@@ -207,28 +207,28 @@ impl<'a> Runner<'a> {
             }
             self.frame.arguments.push(place);
             if parameter.way.is_output() {
-                self.wanted.outputs.push(place);
+                self.result_spec.outputs.push(place);
             }
         }
         self.declare_found();
     }
 
     pub(super) fn declare_found(&mut self) {
-        let holds = Holds::Value(SqlType::BOOL, None);
+        let holds = SlotType::Value(SqlType::BOOL, None);
         self.frame.declare(Slot::new("found", holds, Datum::Bool(false)));
     }
 
     /// Returns the kind of variable that holds values of type `ty`.
-    pub(super) fn holding(&self, ty: SqlType) -> Holds {
+    pub(super) fn slot_type_for(&self, ty: SqlType) -> SlotType {
         match ty.oid {
-            oids::RECORD => Holds::Record,
+            oids::RECORD => SlotType::Record,
             _ if ty.is_composite() => {
                 let view = self.db.catalog.view(None);
                 let shape = self.ctx.names().row_shape(ty.oid);
-                let shape = shape.or_else(|| Names::new(Some(&view), &[]).row_shape(ty.oid));
-                shape.map_or(Holds::Value(ty, None), Holds::Row)
+                let shape = shape.or_else(|| NameResolver::new(Some(&view), &[]).row_shape(ty.oid));
+                shape.map_or(SlotType::Value(ty, None), SlotType::Row)
             }
-            _ => Holds::Value(ty, None),
+            _ => SlotType::Value(ty, None),
         }
     }
 
@@ -238,23 +238,23 @@ impl<'a> Runner<'a> {
     ) -> SqlResult<()> {
         let flow = match self.block(&function.block).await {
             Ok(flow) => flow,
-            Err(error) => return Err(self.placed(error, "")),
+            Err(error) => return Err(self.with_error_context(error, "")),
         };
         let is_done = !matches!(flow, Flow::Next)
-            || self.wanted.ty.oid == oids::VOID
-            || self.rows.is_some() && self.wanted.gives_rows
-            || !self.wanted.outputs.is_empty();
+            || self.result_spec.ty.oid == oids::VOID
+            || self.rows.is_some() && self.result_spec.gives_rows
+            || !self.result_spec.outputs.is_empty();
         if is_done {
             return Ok(());
         }
-        let what = if self.wanted.is_trigger { "trigger procedure" } else { "function" };
+        let what = if self.result_spec.is_trigger { "trigger procedure" } else { "function" };
         let message = format!("control reached end of {what} without RETURN");
-        Err(self.placed(SqlError::new(sqlstate::NO_RETURN_STATEMENT, message), ""))
+        Err(self.with_error_context(SqlError::new(sqlstate::NO_RETURN_STATEMENT, message), ""))
     }
 
     /// Adds a location such as ` line 3 at RAISE` to an error's context, unless it already has one for this call.
-    pub(super) fn placed(&mut self, error: SqlError, place: &str) -> SqlError {
-        if std::mem::replace(&mut self.is_placed, true) {
+    pub(super) fn with_error_context(&mut self, error: SqlError, place: &str) -> SqlError {
+        if std::mem::replace(&mut self.has_error_context, true) {
             return error;
         }
         error.within(format!("PL/pgSQL function {}{place}", self.name))
@@ -262,11 +262,11 @@ impl<'a> Runner<'a> {
 
     /// Returns the current values of the OUT parameters as a result row.
     pub(super) fn output_row(&self) -> Vec<Datum> {
-        self.wanted.outputs.iter().map(|place| self.frame.slots[*place].value.clone()).collect()
+        self.result_spec.outputs.iter().map(|place| self.frame.slots[*place].value.clone()).collect()
     }
 
     /// Appends one row to the result.
-    pub(super) async fn give(&mut self, row: Vec<Datum>) -> SqlResult<()> {
+    pub(super) async fn append_result_row(&mut self, row: Vec<Datum>) -> SqlResult<()> {
         let Some(rows) = &mut self.rows else { return Ok(()) };
         let mut one = RowBatch::new(row.len());
         one.push(row);
@@ -276,26 +276,26 @@ impl<'a> Runner<'a> {
 
     /// Builds the result of the call.
     async fn finish(mut self, as_rows: bool) -> SqlResult<Outcome> {
-        if self.wanted.ty.oid == oids::VOID && matches!(self.code.kind, Kind::Block(_)) {
+        if self.result_spec.ty.oid == oids::VOID && matches!(self.code.kind, Kind::Block(_)) {
             // A void result is an empty string, not NULL.
             self.value = Datum::text("");
         }
-        if !self.wanted.outputs.is_empty() && !self.wanted.gives_rows {
+        if !self.result_spec.outputs.is_empty() && !self.result_spec.gives_rows {
             let row = self.output_row();
-            self.value = match &self.wanted.columns {
-                Some(shape) if self.wanted.ty.oid == oids::RECORD => Datum::record(shape.clone(), row),
+            self.value = match &self.result_spec.columns {
+                Some(shape) if self.result_spec.ty.oid == oids::RECORD => Datum::record(shape.clone(), row),
                 _ => row.into_iter().next().unwrap_or_default(),
             };
         }
-        if as_rows && !self.wanted.gives_rows {
-            let row = match (&self.value, &self.wanted.columns) {
+        if as_rows && !self.result_spec.gives_rows {
+            let row = match (&self.value, &self.result_spec.columns) {
                 (Datum::Record(record), Some(shape)) => {
                     self.as_row(&record.shape.clone(), &record.values.clone(), &shape.clone())?
                 }
                 (Datum::Null, Some(shape)) => vec![Datum::Null; shape.fields.len()],
                 (value, _) => vec![value.clone()],
             };
-            self.give(row).await?;
+            self.append_result_row(row).await?;
         }
         let rows = match self.rows {
             Some(rows) => Some(rows.finish().await?),
@@ -327,23 +327,23 @@ impl<'a> Runner<'a> {
                     n + 1
                 )));
             }
-            row.push(fit(value.clone(), own.ty, wanted.ty, &self.ctx)?);
+            row.push(coerce_value(value.clone(), own.ty, wanted.ty, &self.ctx)?);
         }
         Ok(row)
     }
 }
 
 /// Applies a routine's SECURITY DEFINER role and SET clauses. Returns the state to restore afterwards.
-pub(super) fn configured(
+pub(super) fn apply_role_and_settings(
     ctx: &mut SessionContext,
     routine: &RoutineInfo,
     cx: &mut Cx<'_>,
-) -> SqlResult<Before> {
+) -> SqlResult<SavedSettings> {
     become_owner(ctx, routine, cx);
     if routine.settings.is_empty() {
-        return Ok(Before::default());
+        return Ok(SavedSettings::default());
     }
-    configure(ctx, routine, &cx.db.catalog.view(Some(cx.txn)))
+    apply_routine_settings(ctx, routine, &cx.db.catalog.view(Some(cx.txn)))
 }
 
 /// Switches to the routine's owner if it is SECURITY DEFINER.
@@ -351,7 +351,7 @@ fn become_owner(ctx: &mut SessionContext, routine: &RoutineInfo, cx: &mut Cx<'_>
     if !routine.definer {
         return;
     }
-    let owner = cx.db.catalog.view(Some(cx.txn)).owner_of(Commented::Routine(routine.oid));
+    let owner = cx.db.catalog.view(Some(cx.txn)).owner_of(ObjectAddress::Routine(routine.oid));
     ctx.change(|session| {
         session.role = owner;
         session.lends_rights = true;

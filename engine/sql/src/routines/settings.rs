@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_query::session::changed_settings::{UndoneSettings, follow, followed};
+use sextant_query::session::changed_settings::{SettingsUndoLog, apply_setting_changes, tracked_settings};
 use sextant_values::SqlResult;
 
 use super::runner::Runner;
@@ -13,16 +13,17 @@ impl Runner<'_> {
         if self.ctx.changes_seen == self.ctx.changed_settings().count() {
             return Ok(());
         }
-        follow(&mut self.ctx, &self.db.catalog.view(Some(self.txn)))
+        apply_setting_changes(&mut self.ctx, &self.db.catalog.view(Some(self.txn)))
     }
 
     /// Reverts transaction-local settings at the end of a transaction.
     pub(super) fn end_settings(&self, committed: bool) {
         let Some(settings) = self.ctx.settings() else { return };
-        let values = || followed().map(|name| settings.show(name).unwrap_or_default()).collect::<Vec<_>>();
+        let values =
+            || tracked_settings().map(|name| settings.show(name).unwrap_or_default()).collect::<Vec<_>>();
         let before = values();
         settings.end_transaction(committed);
-        for ((name, before), now) in followed().zip(before).zip(values()) {
+        for ((name, before), now) in tracked_settings().zip(before).zip(values()) {
             if now != before {
                 self.ctx.changed_settings().note(name, &now);
             }
@@ -30,13 +31,13 @@ impl Runner<'_> {
     }
 
     /// Starts recording changed settings for a block with EXCEPTION. Returns the undo record of the enclosing block.
-    pub(super) fn mark_settings(&mut self) -> Option<Arc<UndoneSettings>> {
-        self.ctx.undone_settings.replace(Arc::default())
+    pub(super) fn mark_settings(&mut self) -> Option<Arc<SettingsUndoLog>> {
+        self.ctx.settings_undo_log.replace(Arc::default())
     }
 
     /// Ends the recording. The block's changes are undone now if it failed, or otherwise if the enclosing block fails.
-    pub(super) fn release_settings(&mut self, around: Option<Arc<UndoneSettings>>, has_failed: bool) {
-        let Some(own) = std::mem::replace(&mut self.ctx.undone_settings, around) else { return };
+    pub(super) fn release_settings(&mut self, around: Option<Arc<SettingsUndoLog>>, has_failed: bool) {
+        let Some(own) = std::mem::replace(&mut self.ctx.settings_undo_log, around) else { return };
         own.release(&self.ctx, has_failed);
     }
 }

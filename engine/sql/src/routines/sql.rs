@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Names, RoutineInfo, RowBatch};
+use sextant_catalog::{NameResolver, RoutineInfo, RowBatch};
 use sextant_query::bind::Variables;
 use sextant_query::expr::Callee;
 use sextant_query::{Column, ParsedStatement, StatementKind};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::evaluate::fit;
+use super::evaluate::coerce_value;
 use super::frame::Slot;
-use super::plans::What;
-use super::queries::{not_here, shape_of};
+use super::plans::FragmentPlan;
+use super::queries::{disallowed_statement_error, shape_of};
 use super::runner::Runner;
 use crate::prepare::prepare;
 
@@ -24,7 +24,7 @@ impl Runner<'_> {
     ) -> SqlResult<()> {
         self.frame.open(Some(&callee.routine.name));
         for ((value, ty), input) in args.into_iter().zip(&callee.types).zip(callee.routine.inputs()) {
-            let (holds, name) = (self.holding(*ty), input.name.clone().unwrap_or_default());
+            let (holds, name) = (self.slot_type_for(*ty), input.name.clone().unwrap_or_default());
             let place = self.frame.declare(Slot::new(&name, holds, value));
             self.frame.arguments.push(place);
         }
@@ -57,35 +57,35 @@ impl Runner<'_> {
             Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, format!("{word} is not allowed in {place}")))
         };
         match &statement.kind {
-            kind if not_here(kind).is_some() => return refused("an SQL function"),
+            kind if disallowed_statement_error(kind).is_some() => return refused("an SQL function"),
             kind if kind.is_executed() => {}
-            _ if self.seen.is_some() => return refused("a non-volatile function"),
-            _ => return self.steer(statement).await,
+            _ if self.caller_snapshot.is_some() => return refused("a non-volatile function"),
+            _ => return self.run_utility(statement).await,
         }
-        let planned = match self.kept_and_locked(n).await? {
+        let planned = match self.locked_cached_plan(n).await? {
             Some(kept) => kept,
             None => {
                 let mut statement = statement.clone();
                 statement.variables = Some(variables.clone());
                 let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, &[]).await?;
                 let (version, used) = (prepared.version(), prepared.used.clone());
-                self.keep(n, version, used, What::Query(prepared))
+                self.cache_plan(n, version, used, FragmentPlan::Query(prepared))
             }
         };
-        let What::Query(prepared) = &planned.what else {
+        let FragmentPlan::Query(prepared) = &planned.what else {
             return Err(SqlError::internal("expected a statement, but found an expression"));
         };
         let params = self.frame.values(&planned.used);
         let mut execution = self.execution(prepared, params)?;
-        let gives = is_last && self.wanted.ty.oid != oids::VOID;
+        let gives = is_last && self.result_spec.ty.oid != oids::VOID;
         let from = shape_of(&prepared.columns);
         while let Some(batch) = execution.next_batch(self.txn).await? {
             if !gives {
                 continue;
             }
-            if self.wanted.gives_rows {
+            if self.result_spec.gives_rows {
                 let rows = self.as_result(batch, &from)?;
-                self.give_all(rows).await?;
+                self.append_result_rows(rows).await?;
                 continue;
             }
             let first = batch.into_rows().next().unwrap_or_default();
@@ -95,25 +95,25 @@ impl Runner<'_> {
                 break;
             }
         }
-        execution.hand_on_notices();
+        execution.forward_notices();
         Ok(())
     }
 
     /// Converts rows of the last statement to the function's result type.
     fn as_result(&self, batch: RowBatch, from: &Arc<RowShape>) -> SqlResult<RowBatch> {
-        let mut rows = RowBatch::new(self.wanted.width());
+        let mut rows = RowBatch::new(self.result_spec.width());
         for row in batch.into_rows() {
-            rows.push(self.fitting(row, from)?);
+            rows.push(self.coerce_result_row(row, from)?);
         }
         Ok(rows)
     }
 
     /// Converts one row to the function's result type.
-    pub(super) fn fitting(&self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Vec<Datum>> {
-        let Some(to) = &self.wanted.columns else {
-            let ty = from.fields.first().map_or(self.wanted.ty, |field| field.ty);
+    pub(super) fn coerce_result_row(&self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Vec<Datum>> {
+        let Some(to) = &self.result_spec.columns else {
+            let ty = from.fields.first().map_or(self.result_spec.ty, |field| field.ty);
             let value = row.into_iter().next().unwrap_or_default();
-            return Ok(vec![fit(value, ty, self.wanted.ty, &self.ctx)?]);
+            return Ok(vec![coerce_value(value, ty, self.result_spec.ty, &self.ctx)?]);
         };
         // A single composite column is expanded into its fields.
         if let ([value], [field]) = (&row[..], &from.fields[..])
@@ -121,25 +121,28 @@ impl Runner<'_> {
             && (to.fields.len() != 1 || !to.fields[0].ty.is_row())
         {
             return match value {
-                Datum::Record(record) => self.fitting(record.values.clone(), &record.shape),
+                Datum::Record(record) => self.coerce_result_row(record.values.clone(), &record.shape),
                 _ => Ok(vec![Datum::Null; to.fields.len()]),
             };
         }
         let fields = from.fields.iter().zip(&to.fields);
-        row.into_iter().zip(fields).map(|(value, (own, to))| fit(value, own.ty, to.ty, &self.ctx)).collect()
+        row.into_iter()
+            .zip(fields)
+            .map(|(value, (own, to))| coerce_value(value, own.ty, to.ty, &self.ctx))
+            .collect()
     }
 
     fn one_result(&self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Datum> {
-        if let (Some(shape), true) = (&self.wanted.columns, self.wanted.ty.is_row()) {
-            return Ok(Datum::record(shape.clone(), self.fitting(row, from)?));
+        if let (Some(shape), true) = (&self.result_spec.columns, self.result_spec.ty.is_row()) {
+            return Ok(Datum::record(shape.clone(), self.coerce_result_row(row, from)?));
         }
-        if self.wanted.ty.oid == oids::RECORD {
+        if self.result_spec.ty.oid == oids::RECORD {
             return Ok(match &row[..] {
                 [one @ Datum::Record(_)] => one.clone(),
                 _ => Datum::record(from.clone(), row),
             });
         }
-        Ok(self.fitting(row, from)?.into_iter().next().unwrap_or_default())
+        Ok(self.coerce_result_row(row, from)?.into_iter().next().unwrap_or_default())
     }
 }
 
@@ -147,7 +150,7 @@ impl Runner<'_> {
 pub(crate) fn check_result(
     routine: &RoutineInfo,
     last: Option<&[Column]>,
-    names: &Names<'_>,
+    names: &NameResolver<'_>,
 ) -> SqlResult<()> {
     use sextant_values::TypeCatalog;
     if routine.result.oid == oids::VOID || routine.is_procedure && routine.outputs().next().is_none() {

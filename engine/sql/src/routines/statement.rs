@@ -9,7 +9,7 @@ use sextant_tables::turn;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 use sextant_volume::BoxFuture;
 
-use super::plans::What;
+use super::plans::FragmentPlan;
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use crate::prepare::prepare;
@@ -28,7 +28,7 @@ pub(super) enum Flow {
 
 impl Runner<'_> {
     pub(super) async fn statement(&mut self, statement: &Statement) -> SqlResult<Flow> {
-        turn::give_way_often().await;
+        turn::yield_if_due_amortized().await;
         self.follow_settings()?;
         self.has_just_begun &= matches!(statement.kind, K::Sql { .. });
         match &statement.kind {
@@ -66,7 +66,7 @@ impl Runner<'_> {
                 self.returned(value.as_ref()).await?;
                 return Ok(Flow::Return);
             }
-            _ => return Box::pin(self.rare(&statement.kind)).await,
+            _ => return Box::pin(self.uncommon_statement(&statement.kind)).await,
         }
         Ok(Flow::Next)
     }
@@ -76,7 +76,7 @@ impl Runner<'_> {
         Box::pin(self.statements(body))
     }
 
-    async fn rare(&mut self, kind: &K) -> SqlResult<Flow> {
+    async fn uncommon_statement(&mut self, kind: &K) -> SqlResult<Flow> {
         match kind {
             K::Case { operand, whens, otherwise } => {
                 return self.case(operand.as_ref(), whens, otherwise).await;
@@ -129,7 +129,7 @@ impl Runner<'_> {
         if let Some(operand) = operand {
             let (value, ty) = self.value(operand).await?;
             let ty = if ty.oid == oids::UNKNOWN { SqlType::TEXT } else { ty };
-            let holds = self.holding(ty);
+            let holds = self.slot_type_for(ty);
             self.frame.declare(super::frame::Slot::new(OPERAND, holds, value));
         }
         let mut chosen = None;
@@ -157,17 +157,17 @@ impl Runner<'_> {
 
     async fn returned(&mut self, value: Option<&Fragment>) -> SqlResult<()> {
         let Some(value) = value else { return Ok(()) };
-        if self.wanted.gives_rows {
+        if self.result_spec.gives_rows {
             let message = "RETURN cannot have a parameter in function returning set";
             return Err(
                 SqlError::new(sqlstate::DATATYPE_MISMATCH, message).hint("Use RETURN NEXT or RETURN QUERY.")
             );
         }
-        if !self.wanted.outputs.is_empty() {
+        if !self.result_spec.outputs.is_empty() {
             let message = "RETURN cannot have a parameter in function with OUT parameters";
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
         }
-        let ty = self.wanted.ty;
+        let ty = self.result_spec.ty;
         if ty.oid == oids::VOID {
             if self.name == "inline_code_block" {
                 let message = "RETURN cannot have a parameter in function returning void";
@@ -176,7 +176,7 @@ impl Runner<'_> {
             self.value(value).await?;
             return Ok(());
         }
-        self.value = match (&self.wanted.columns, ty.is_row() || self.wanted.is_trigger) {
+        self.value = match (&self.result_spec.columns, ty.is_row() || self.result_spec.is_trigger) {
             (_, false) => self.value_as(value, ty).await?,
             (columns, true) => {
                 let columns = columns.clone();
@@ -199,7 +199,7 @@ impl Runner<'_> {
     }
 
     fn must_give_rows(&self, what: &str) -> SqlResult<()> {
-        if self.wanted.gives_rows {
+        if self.result_spec.gives_rows {
             return Ok(());
         }
         let message = format!("cannot use {what} in a non-SETOF function");
@@ -210,11 +210,11 @@ impl Runner<'_> {
         self.must_give_rows("RETURN NEXT")?;
         let Some(value) = value else {
             let row = self.output_row();
-            return self.give(row).await;
+            return self.append_result_row(row).await;
         };
-        let columns = self.wanted.columns.clone();
+        let columns = self.result_spec.columns.clone();
         let row = match columns {
-            None => vec![self.value_as(value, self.wanted.ty).await?],
+            None => vec![self.value_as(value, self.result_spec.ty).await?],
             Some(shape) => match self.value(value).await?.0 {
                 Datum::Record(record) => self.as_row(&record.shape, &record.values, &shape)?,
                 Datum::Null => vec![Datum::Null; shape.fields.len()],
@@ -224,7 +224,7 @@ impl Runner<'_> {
                 }
             },
         };
-        self.give(row).await
+        self.append_result_row(row).await
     }
 
     async fn return_query(&mut self, query: &Fragment) -> SqlResult<()> {
@@ -236,11 +236,11 @@ impl Runner<'_> {
         self.must_give_rows("RETURN QUERY")?;
         let planned = self.statement_planned(query).await?;
         let Ok(planned) = planned else { return Err(SqlError::syntax("RETURN QUERY without a query")) };
-        let What::Query(prepared) = &planned.what else {
+        let FragmentPlan::Query(prepared) = &planned.what else {
             return Err(SqlError::internal("expected a query, but found an expression"));
         };
         let params = self.frame.values(&planned.used);
-        self.give_query(prepared, params).await
+        self.append_query_rows(prepared, params).await
     }
 
     async fn return_text(&mut self, text: &str, values: Vec<Datum>, types: &[u32]) -> SqlResult<()> {
@@ -250,33 +250,37 @@ impl Runner<'_> {
             return Err(SqlError::syntax("RETURN QUERY without a query"));
         }
         let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statements.remove(0), types).await?;
-        self.give_query(&prepared, values).await
+        self.append_query_rows(&prepared, values).await
     }
 
-    async fn give_query(&mut self, prepared: &Arc<crate::Prepared>, params: Vec<Datum>) -> SqlResult<()> {
+    async fn append_query_rows(
+        &mut self,
+        prepared: &Arc<crate::Prepared>,
+        params: Vec<Datum>,
+    ) -> SqlResult<()> {
         let from = shape_of(&prepared.columns);
         self.check_columns(&from)?;
         let mut execution = self.execution(prepared, params)?;
         let mut count = 0_u64;
         while let Some(batch) = execution.next_batch(self.txn).await? {
             count += batch.len() as u64;
-            let mut rows = RowBatch::new(self.wanted.width());
+            let mut rows = RowBatch::new(self.result_spec.width());
             for row in batch.into_rows() {
-                rows.push(self.fitting(row, &from)?);
+                rows.push(self.coerce_result_row(row, &from)?);
             }
-            self.give_all(rows).await?;
+            self.append_result_rows(rows).await?;
         }
-        execution.hand_on_notices();
+        execution.forward_notices();
         self.count = count;
-        self.found(count > 0);
+        self.set_found(count > 0);
         Ok(())
     }
 
     /// Checks that the columns of RETURN QUERY match the function's result type.
     fn check_columns(&self, from: &sextant_values::RowShape) -> SqlResult<()> {
-        let wanted: Vec<SqlType> = match &self.wanted.columns {
+        let wanted: Vec<SqlType> = match &self.result_spec.columns {
             Some(shape) => shape.fields.iter().map(|field| field.ty).collect(),
-            None => vec![self.wanted.ty],
+            None => vec![self.result_spec.ty],
         };
         let wrong = |detail: String| {
             let message = "structure of query does not match function result type";

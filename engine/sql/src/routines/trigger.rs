@@ -2,29 +2,29 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogEvent, Firing, RoutineInfo, signature};
+use sextant_catalog::{CatalogEvent, RoutineInfo, TriggerFiringTime, signature};
 use sextant_executor::Cx;
 use sextant_executor::modify::loading;
-use sextant_executor::routines::Fired;
-use sextant_query::routine_body::{Kind, code_of};
+use sextant_executor::routines::TriggerCall;
+use sextant_query::routine_body::{Kind, parsed_body};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 
-use super::frame::{Holds, Slot};
-use super::runner::{Runner, Wanted, configured};
+use super::frame::{Slot, SlotType};
+use super::runner::{ResultSpec, Runner, apply_role_and_settings};
 
 /// Calls the function of a trigger and returns its row, or `None` for NULL.
-pub(super) async fn run(fired: Fired<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
     // Finish any pending bulk load, because the trigger may read rows that the statement has inserted.
-    loading::settle(cx.txn).await?;
-    let code = code_of(fired.routine)?;
+    loading::flush_pending_keys(cx.txn).await?;
+    let code = parsed_body(fired.routine)?;
     let Kind::Block(function) = &code.kind else {
         return Err(SqlError::internal("a trigger function that is not in PL/pgSQL"));
     };
     let mut ctx = cx.ctx.in_trigger()?;
-    let before = configured(&mut ctx, fired.routine, cx)?;
+    let before = apply_role_and_settings(&mut ctx, fired.routine, cx)?;
     let suspended = cx.txn.suspend();
-    let wanted = Wanted {
+    let wanted = ResultSpec {
         ty: SqlType::TRIGGER,
         columns: None,
         gives_rows: false,
@@ -62,15 +62,20 @@ pub(crate) fn fire_event<'a>(
 }
 
 async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mut Cx<'_>) -> SqlResult<()> {
-    let code = code_of(routine)?;
+    let code = parsed_body(routine)?;
     let Kind::Block(function) = &code.kind else {
         return Err(SqlError::internal("a trigger function that is not in PL/pgSQL"));
     };
     let mut ctx = cx.ctx.in_event(event.clone())?;
-    let before = configured(&mut ctx, routine, cx)?;
+    let before = apply_role_and_settings(&mut ctx, routine, cx)?;
     let suspended = cx.txn.suspend();
-    let wanted =
-        Wanted { ty: SqlType::VOID, columns: None, gives_rows: false, outputs: Vec::new(), is_trigger: true };
+    let wanted = ResultSpec {
+        ty: SqlType::VOID,
+        columns: None,
+        gives_rows: false,
+        outputs: Vec::new(),
+        is_trigger: true,
+    };
     let result = {
         let mut runner = Runner::new(cx.db, ctx, cx.txn, code.clone(), wanted);
         runner.name = signature(&cx.ctx.names(), routine);
@@ -79,7 +84,7 @@ async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mu
         runner.declare_found();
         for (name, text) in [("tg_event", &event.name), ("tg_tag", &event.tag)] {
             let value = Datum::text(text.as_str());
-            runner.frame.declare(Slot::new(name, Holds::Value(SqlType::TEXT, None), value));
+            runner.frame.declare(Slot::new(name, SlotType::Value(SqlType::TEXT, None), value));
         }
         Box::pin(runner.run_function(function)).await
     };
@@ -90,25 +95,25 @@ async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mu
 
 impl Runner<'_> {
     /// Declares NEW, OLD and the TG_ variables.
-    fn declare_fired(&mut self, fired: &Fired<'_>) {
+    fn declare_fired(&mut self, fired: &TriggerCall<'_>) {
         let row = |row: Option<&[Datum]>| {
             row.map_or(Datum::Null, |row| Datum::record(fired.shape.clone(), row.to_vec()))
         };
         let holds = |row: Option<&[Datum]>| match row {
-            Some(_) => Holds::Row(fired.shape.clone()),
-            None => Holds::Record,
+            Some(_) => SlotType::Row(fired.shape.clone()),
+            None => SlotType::Record,
         };
         self.frame.declare(Slot::new("new", holds(fired.new), row(fired.new)));
         self.frame.declare(Slot::new("old", holds(fired.old), row(fired.old)));
         // An absent NEW or OLD is NULL rather than an unassigned record.
-        for slot in self.frame.slots.iter_mut().filter(|slot| matches!(slot.holds, Holds::Record)) {
+        for slot in self.frame.slots.iter_mut().filter(|slot| matches!(slot.holds, SlotType::Record)) {
             slot.shape = Some(fired.shape.clone());
         }
         let trigger = fired.trigger;
         let when = match trigger.time {
-            Firing::Before => "BEFORE",
-            Firing::After => "AFTER",
-            Firing::Instead => "INSTEAD OF",
+            TriggerFiringTime::Before => "BEFORE",
+            TriggerFiringTime::After => "AFTER",
+            TriggerFiringTime::Instead => "INSTEAD OF",
         };
         let (schema, table, oid) = fired.relation;
         let texts = [
@@ -121,22 +126,22 @@ impl Runner<'_> {
             ("tg_table_schema", schema.as_str()),
         ];
         for (name, text) in texts {
-            self.frame.declare(Slot::new(name, Holds::Value(SqlType::TEXT, None), Datum::text(text)));
+            self.frame.declare(Slot::new(name, SlotType::Value(SqlType::TEXT, None), Datum::text(text)));
         }
-        self.frame.declare(Slot::new("tg_relid", Holds::Value(SqlType::OID, None), Datum::Oid(*oid)));
+        self.frame.declare(Slot::new("tg_relid", SlotType::Value(SqlType::OID, None), Datum::Oid(*oid)));
         let count = Datum::Int4(trigger.args.len() as i32);
-        self.frame.declare(Slot::new("tg_nargs", Holds::Value(SqlType::INT4, None), count));
+        self.frame.declare(Slot::new("tg_nargs", SlotType::Value(SqlType::INT4, None), count));
         let mut args =
             Array::of(SqlType::TEXT, trigger.args.iter().map(|arg| Datum::text(arg.as_str())).collect());
         args.dims.iter_mut().for_each(|dim| dim.lower = 0);
-        let holds = Holds::Value(SqlType::TEXT_ARRAY, None);
+        let holds = SlotType::Value(SqlType::TEXT_ARRAY, None);
         self.frame.declare(Slot::new("tg_argv", holds, Datum::array(args)));
     }
 
     /// Converts the returned value to a row of the trigger's relation.
-    fn given_row(&self, value: Datum, fired: &Fired<'_>) -> SqlResult<Option<Vec<Datum>>> {
+    fn given_row(&self, value: Datum, fired: &TriggerCall<'_>) -> SqlResult<Option<Vec<Datum>>> {
         // The return value of statement-level and AFTER triggers is ignored.
-        if !fired.trigger.each_row || fired.trigger.time == Firing::After {
+        if !fired.trigger.each_row || fired.trigger.time == TriggerFiringTime::After {
             return Ok(None);
         }
         match value {

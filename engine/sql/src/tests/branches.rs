@@ -1,6 +1,6 @@
 //! Tests that a cloned volume sees its own changes but not later changes to its origin.
 
-use sextant_pages::space::bring_pages;
+use sextant_pages::space::copy_origin_pages;
 use sextant_redo::PageId;
 use sextant_tables::txn::Isolation;
 use sextant_volume::memory::MemoryStore;
@@ -51,7 +51,7 @@ async fn a_branch_of_which_every_page_was_brought_needs_no_origin() {
     test.sql("update t set note = note where id = 7").await;
     let (mut next, mut rounds) = (Some(PageId(0)), 0);
     while let Some(from) = next {
-        next = bring_pages(test.db.txns.pool(), from, 10).await.unwrap();
+        next = copy_origin_pages(test.db.txns.pool(), from, 10).await.unwrap();
         rounds += 1;
     }
     assert!(rounds > 3, "{rounds}");

@@ -1,14 +1,14 @@
 //! Tests of linguistic collations: database locales, crash recovery, and changes of collation version. The comparison with
 //! PostgreSQL's results is in `tests/answers/collations.sql`.
 
-use sextant_catalog::Commented;
+use sextant_catalog::ObjectAddress;
 use sextant_values::collation::ICU_VERSION;
 use sextant_values::sqlstate;
 
 use super::*;
 
 /// Opens a session in another database.
-async fn connect(client: &Client, name: &str) -> (Client, Entered) {
+async fn connect(client: &Client, name: &str) -> (Client, DatabaseConnection) {
     let entered = client.db.connect(name, true).await.unwrap();
     let mut other = Client::new(&entered);
     other.ctx.change(|session| session.database = name.to_owned());
@@ -158,7 +158,7 @@ async fn an_index_of_other_rules_is_left_alone_until_it_is_built_anew() {
     let index: u32 = client.sql("select 't_a'::regclass::oid").await.parse().unwrap();
     let mut txn = client.db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
-    let (on, text) = (Commented::OfIndex(index), "[\"icu4x-1.0\",[null]]");
+    let (on, text) = (ObjectAddress::IndexCollations(index), "[\"icu4x-1.0\",[null]]");
     client.db.catalog.comment(&mut txn, on, Some(text)).await.unwrap();
     txn.commit().await.unwrap();
     drop(client);

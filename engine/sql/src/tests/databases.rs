@@ -5,7 +5,7 @@ use sextant_values::sqlstate;
 use super::*;
 
 /// Opens a session in another database.
-async fn connect(client: &Client, name: &str) -> (Client, Entered) {
+async fn connect(client: &Client, name: &str) -> (Client, DatabaseConnection) {
     let entered = client.db.connect(name, true).await.unwrap();
     let mut other = Client::new(&entered);
     other.ctx.change(|session| session.database = name.to_owned());
@@ -180,7 +180,7 @@ async fn templates_are_there_when_somebody_wants_them() {
 #[tokio::test]
 async fn sessions_come_in_when_the_last_who_keeps_them_out_is_done() {
     let one = fresh().await;
-    let mut kept = vec![one.db.keep_out(0).await.ok(), one.db.keep_out(0).await.ok()];
+    let mut kept = vec![one.db.block_connections(0).await.ok(), one.db.block_connections(0).await.ok()];
     let soon = std::time::Duration::from_millis(50);
     for _ in 0..2 {
         assert!(tokio::time::timeout(soon, one.db.connect("postgres", true)).await.is_err());

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use sextant_catalog::{Entries, IndexInfo, PUBLIC, Relation, TableInfo};
+use sextant_catalog::{IndexEntryKind, IndexInfo, PUBLIC, Relation, TableInfo};
 use sextant_tables::table::{IndexScan, RowBatch as Stored};
 
 use super::*;
@@ -214,9 +214,9 @@ async fn forget(db: &Arc<Database>) {
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
     let mut changed = TableInfo::clone(&table);
-    for index in changed.indexes.iter_mut().filter(|index| index.entries == Entries::Inverted) {
+    for index in changed.indexes.iter_mut().filter(|index| index.entries == IndexEntryKind::Inverted) {
         let tree = txn.create_tree().await.unwrap();
-        let older = IndexInfo { entries: Entries::None, ..IndexInfo::clone(index) };
+        let older = IndexInfo { entries: IndexEntryKind::None, ..IndexInfo::clone(index) };
         *index = older.over(tree.root, &table.columns);
     }
     db.catalog.alter_table(&mut txn, &table, changed).await.unwrap();

@@ -173,7 +173,7 @@ async fn copy_tells_the_line_of_a_key_that_is_there() {
     // Line 1235 was written before the last one was read.
     let error = sink.close(&mut txn, result).await.unwrap_err();
     assert_eq!(error.detail.as_deref(), Some("Key (id)=(1234) already exists."));
-    assert_eq!(sink.place(), CopyPlace::Written(1235));
+    assert_eq!(sink.place(), CopyErrorLocation::Written(1235));
     txn.rollback();
     assert_eq!(c.sql("select * from t").await, "1234|0");
 }

@@ -83,7 +83,7 @@ impl Client {
 
     async fn try_commit(&mut self) -> SqlResult<()> {
         let mut txn = self.txn.take().unwrap();
-        settle(&self.db, &self.ctx, &mut txn).await?;
+        run_pre_commit(&self.db, &self.ctx, &mut txn).await?;
         txn.commit().await?;
         Ok(())
     }

@@ -185,7 +185,7 @@ impl Rule {
     }
 
     fn is_of_user(&self, caller: &Caller<'_>, surroundings: &dyn Surroundings) -> bool {
-        self.users.iter().any(|word| match word.behind('+') {
+        self.users.iter().any(|word| match word.strip_unquoted_prefix('+') {
             Some(role) => surroundings.is_member(role),
             None => word.is("all") || word.text == caller.user,
         })

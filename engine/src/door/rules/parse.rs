@@ -40,7 +40,7 @@ pub fn parse(text: &str) -> Result<Rules, Vec<Mistake>> {
 
 /// Parses the fields of one line into a rule.
 pub(super) fn rule(line: usize, fields: &[Field]) -> Result<Rule, String> {
-    if let Some(file) = fields.iter().flatten().find_map(|word| word.behind('@')) {
+    if let Some(file) = fields.iter().flatten().find_map(|word| word.strip_unquoted_prefix('@')) {
         return Err(format!(
             "names in another file (\"@{file}\") are not supported: write them into the line"
         ));

@@ -18,7 +18,7 @@ impl Word {
 
     /// Returns the text after an unquoted prefix character, such as `role` in `+role`.
     #[must_use]
-    pub(super) fn behind(&self, sign: char) -> Option<&str> {
+    pub(super) fn strip_unquoted_prefix(&self, sign: char) -> Option<&str> {
         self.text.strip_prefix(sign).filter(|_| !self.quoted)
     }
 }
@@ -131,7 +131,10 @@ mod tests {
         let fields = &lines("all \"all\" +a \"+a\" x\"all\"")[0].1;
         let is_all: Vec<bool> = fields.iter().map(|field| field[0].is("all")).collect();
         assert_eq!(is_all, [true, false, false, false, false]);
-        assert_eq!((fields[2][0].behind('+'), fields[3][0].behind('+')), (Some("a"), None));
+        assert_eq!(
+            (fields[2][0].strip_unquoted_prefix('+'), fields[3][0].strip_unquoted_prefix('+')),
+            (Some("a"), None)
+        );
         assert_eq!(lines("\"\"")[0].1[0][0], Word { text: String::new(), quoted: true });
     }
 

@@ -446,7 +446,7 @@ impl Settings {
 }
 
 /// Returns the canonical spelling of a setting's name, or `name` itself if it is not built in.
-pub(super) fn spelled(name: &str) -> &str {
+pub(super) fn canonical_name(name: &str) -> &str {
     table::find(name).map_or(name, |at| TABLE[at].name)
 }
 

@@ -67,24 +67,24 @@ impl Unit {
 
 /// The part of a numeric setting that failed to parse.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Unread {
+pub(super) enum NumberError {
     Number,
     Unit,
 }
 
 /// Parses a number with an optional unit and converts it to the base unit.
-pub(super) fn read(text: &str, unit: Unit, whole: bool) -> Result<f64, Unread> {
+pub(super) fn read(text: &str, unit: Unit, whole: bool) -> Result<f64, NumberError> {
     let text = text.trim();
-    let (number, rest) = split(text, whole).ok_or(Unread::Number)?;
+    let (number, rest) = split(text, whole).ok_or(NumberError::Number)?;
     let name = rest.trim_start();
     if name.is_empty() {
         return Ok(number);
     }
     if unit == Unit::None {
-        return Err(Unread::Number);
+        return Err(NumberError::Number);
     }
     let units = unit.units();
-    let at = units.iter().position(|(known, _)| *known == name).ok_or(Unread::Unit)?;
+    let at = units.iter().position(|(known, _)| *known == name).ok_or(NumberError::Unit)?;
     let total = number * units[at].1;
     // A fraction such as 30.1GB is rounded to the next smaller unit.
     Ok(units.get(at + 1).map_or(total, |(_, smaller)| (total / smaller).round_ties_even() * smaller))

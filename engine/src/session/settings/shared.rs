@@ -30,7 +30,7 @@ impl SessionSettings for SharedSettings {
         }
         let mut settings = self.lock();
         // Transaction modes are always local to the transaction.
-        settings.set(name, value, local || super::spelled(name).starts_with("transaction_"))?;
+        settings.set(name, value, local || super::canonical_name(name).starts_with("transaction_"))?;
         settings.show(name).map(str::to_owned)
     }
 

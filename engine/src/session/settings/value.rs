@@ -3,7 +3,7 @@
 use sextant_sql::CopyEncoding;
 use sextant_values::{SqlError, SqlResult, TimeZone, sqlstate};
 
-use super::number::{self, Unread};
+use super::number::{self, NumberError};
 use super::table::{Kind, Setting, Unit, shown};
 
 fn invalid(name: &str, value: &str) -> SqlError {
@@ -40,8 +40,8 @@ pub(super) fn canonical(setting: &Setting, name: &str, value: &str, now: &str) -
 
 fn read(name: &str, value: &str, unit: Unit, whole: bool) -> SqlResult<f64> {
     number::read(value, unit, whole).map_err(|why| match why {
-        Unread::Number => invalid(name, value),
-        Unread::Unit => invalid(name, value).hint(unit.hint()),
+        NumberError::Number => invalid(name, value),
+        NumberError::Unit => invalid(name, value).hint(unit.hint()),
     })
 }
 

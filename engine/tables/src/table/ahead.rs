@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::ops::Bound;
 
 use sextant_pages::btree::{Leaves, Tree};
-use sextant_pages::buffer::{BufferPool, Spot, Step};
+use sextant_pages::buffer::{BufferPool, FrameLocation, Step};
 
 use super::Table;
 use crate::txn::{TransactionSystem, TxnError};
@@ -28,9 +28,9 @@ pub(super) struct ReadAhead {
     asked: usize,
     unread: usize,
     /// The bulk-read leaves, which are cached only for this scan.
-    guests: VecDeque<Spot>,
+    bulk_leaves: VecDeque<FrameLocation>,
     /// Whether the scan has proved to be long, and its table is too large for the cache.
-    pub(super) passes_by: bool,
+    pub(super) is_bulk_read: bool,
     /// The first key beyond this scan's range. Later leaves belong to another worker, which may have finished with them.
     pub(super) end: Option<[u8; 8]>,
 }
@@ -79,10 +79,10 @@ impl ReadAhead {
     }
 
     /// Releases old bulk-read leaves from the cache. Call this after reading each leaf.
-    pub(super) fn passed(&mut self, pool: &BufferPool, guest: Option<Spot>) {
-        self.guests.extend(guest);
-        if self.guests.len() > BEHIND
-            && let Some(first) = self.guests.pop_front()
+    pub(super) fn passed(&mut self, pool: &BufferPool, guest: Option<FrameLocation>) {
+        self.bulk_leaves.extend(guest);
+        if self.bulk_leaves.len() > BEHIND
+            && let Some(first) = self.bulk_leaves.pop_front()
         {
             pool.let_go(first);
         }
@@ -90,7 +90,7 @@ impl ReadAhead {
 
     /// Releases the remaining bulk-read leaves. Call this when the scan ends.
     pub(super) fn end(&mut self, pool: &BufferPool) {
-        self.guests.drain(..).for_each(|guest| pool.let_go(guest));
+        self.bulk_leaves.drain(..).for_each(|guest| pool.let_go(guest));
     }
 
     /// Requests the leaves that follow those already requested.
@@ -101,19 +101,19 @@ impl ReadAhead {
             table.system.shared_pool().read_ahead(some, in_all);
         }
         (self.asked, self.unread) = (pages.len(), pages.len());
-        self.passes_by |= self.leaves >= REQUEST && table.system.pool().is_too_small_for(in_all);
+        self.is_bulk_read |= self.leaves >= REQUEST && table.system.pool().is_too_small_for(in_all);
         self.leaves = (self.leaves * 2).min(MOST);
     }
 }
 
 /// The prefetch state of a pass over a whole tree.
 #[derive(Debug, Default)]
-pub(super) struct Passing {
+pub(super) struct TreePrefetch {
     /// The number of requested leaves that have not been read yet.
     asked: usize,
 }
 
-impl Passing {
+impl TreePrefetch {
     /// Prefetches more leaves if needed. Call this before reading each leaf.
     pub(super) fn next(&mut self, system: &TransactionSystem, tree: &Tree, from: &Bound<Vec<u8>>) {
         if self.asked <= REQUEST / 2 {

@@ -64,7 +64,7 @@ impl RowBatch {
     }
 
     /// Returns the number of bytes in the arena.
-    pub(super) fn room(&self) -> usize {
+    pub(super) fn arena_len(&self) -> usize {
         self.bytes.len()
     }
 

@@ -7,7 +7,7 @@ use sextant_pages::buffer::StorageError;
 use sextant_values::row::has_large;
 use sextant_values::{SqlError, SqlResult};
 
-use super::ahead::Passing;
+use super::ahead::TreePrefetch;
 use super::index::{entry_key, split_entry};
 use super::leaves::copy_rows;
 use super::run::put_run;
@@ -100,7 +100,7 @@ impl Index {
     pub(super) async fn sorted(&self, table: &Table, memory: usize) -> Result<Sorted<Claims>, BuildError> {
         let mut sorter = Sorter::new(Budget::new(&table.system.spill, memory), usize::MAX);
         let mut entries = Vec::new();
-        let (mut from, mut ahead) = (Some(Bound::Unbounded), Passing::default());
+        let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
         while let Some(start) = from {
             ahead.next(&table.system, &table.tree, &start);
             let (rows, next) = copy_rows(table.system.pool(), &table.tree, start).await?;
@@ -123,7 +123,7 @@ impl Index {
     /// index.
     pub async fn enter_all(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
         txn.pinned();
-        let (mut from, mut ahead) = (Some(Bound::Unbounded), Passing::default());
+        let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
         while let Some(start) = from {
             ahead.next(&table.system, &table.tree, &start);
             let (rows, next) = copy_rows(table.system.pool(), &table.tree, start).await?;
@@ -147,7 +147,7 @@ impl Index {
         let mut batch = RowBatch::new();
         while scan.next_batch(table, &mut batch).await? {
             for (row, bytes) in batch.iter() {
-                turn::give_way().await;
+                turn::yield_if_due().await;
                 let KeyOf::One(key_of) = &self.key_of else { return Ok(()) };
                 let key = match has_large(bytes) {
                     true => {
@@ -175,7 +175,7 @@ impl Index {
         while let Some(start) = from {
             from = leaf.read(table, start).await?;
             for (row, value) in leaf.rows() {
-                turn::give_way_often().await;
+                turn::yield_if_due_amortized().await;
                 if let Some((header, bytes)) = Header::split(value)
                     && Some(header.txid) == writer
                     && header.undo.is_none()
@@ -196,7 +196,7 @@ impl Index {
             }
             if keys.held() >= memory.min(NewKeys::BYTES_MAX) {
                 // Rows that were loaded in key order need no sorting, however many there are.
-                if !keys.ascend() || !ordered.precedes(&keys) {
+                if !keys.is_sorted() || !ordered.precedes(&keys) {
                     return Ok(None);
                 }
                 self.put_ordered(table, &std::mem::take(&mut keys), &mut ordered).await?;
@@ -246,7 +246,7 @@ impl Index {
         value: &[u8],
         out: &mut Vec<Entry>,
     ) -> Result<Option<TxId>, TxnError> {
-        turn::give_way().await;
+        turn::yield_if_due().await;
         let horizon = table.system.horizon();
         let (found, writer) = table
             .system
@@ -317,7 +317,7 @@ impl LeafRows {
         table: &Table,
         from: Bound<Vec<u8>>,
     ) -> Result<Option<Bound<Vec<u8>>>, TxnError> {
-        turn::give_way().await;
+        turn::yield_if_due().await;
         let pool = table.system.pool();
         let step = || {
             self.bytes.clear();

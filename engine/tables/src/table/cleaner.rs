@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use sextant_pages::buffer::StorageError;
 
-use super::garbage::{Candidate, What};
-use super::sweep::{Sweep, Swept};
+use super::garbage::{Candidate, GarbageKind};
+use super::sweep::{Sweep, SweepOutcome};
 use super::{Index, Table, VacuumReport};
 use crate::txn::{Isolation, LockWait, Outcome, TableLock, TransactionSystem, TxnError};
 
@@ -60,7 +60,7 @@ impl TransactionSystem {
         let mut total = VacuumReport::default();
         for Cleanable { table, .. } in tables() {
             let garbage = &table.shared.garbage;
-            let lost = garbage.lost();
+            let lost = garbage.overflow_count();
             let whole = lost >= LOST_MIN && lost.saturating_mul(5) >= table.shared.row_ids.so_far();
             if garbage.len() == 0 && !whole {
                 continue;
@@ -123,29 +123,29 @@ impl Sweep<'_> {
     ) -> Result<bool, TxnError> {
         let row = candidate.row;
         let by_rollback = match self.pool().run(|| self.table.system.outcome(candidate.by)).await? {
-            Outcome::Aborted if candidate.what != What::Values => return Ok(true),
+            Outcome::Aborted if candidate.what != GarbageKind::Values => return Ok(true),
             Outcome::Aborted => true,
             Outcome::Committed(lsn) if lsn <= self.horizon => false,
             Outcome::Committed(_) | Outcome::InProgress => return Ok(false),
         };
         let swept = match &candidate.what {
-            What::Row => self.row(row, indexes).await?,
-            What::Entry(oid, key) => match indexes.iter().find(|index| index.oid == *oid) {
+            GarbageKind::Row => self.row(row, indexes).await?,
+            GarbageKind::Entry(oid, key) => match indexes.iter().find(|index| index.oid == *oid) {
                 Some(index) => self.entry(index, key, row).await?,
-                None => Swept::Kept,
+                None => SweepOutcome::Kept,
             },
-            What::Entries(oid, keys) => match indexes.iter().find(|index| index.oid == *oid) {
+            GarbageKind::Entries(oid, keys) => match indexes.iter().find(|index| index.oid == *oid) {
                 Some(index) => self.entries(index, keys, row).await?,
-                None => Swept::Kept,
+                None => SweepOutcome::Kept,
             },
             // A rolled-back insert also leaves a dead row.
-            What::Values if by_rollback => match self.row(row, indexes).await? {
-                Swept::Kept => self.values(row).await?,
+            GarbageKind::Values if by_rollback => match self.row(row, indexes).await? {
+                SweepOutcome::Kept => self.values(row).await?,
                 swept => swept,
             },
-            What::Values => self.values(row).await?,
+            GarbageKind::Values => self.values(row).await?,
         };
         report.take(&swept);
-        Ok(!matches!(swept, Swept::Busy))
+        Ok(!matches!(swept, SweepOutcome::Busy))
     }
 }

@@ -74,7 +74,7 @@ impl Table {
 
     /// Returns the versions of a stored row that a snapshot may still see, which may be none.
     async fn history(&self, row: RowId, value: &[u8]) -> Result<History, TxnError> {
-        turn::give_way_often().await;
+        turn::yield_if_due_amortized().await;
         let horizon = self.system.horizon();
         let step = || {
             let mut history = History::new();

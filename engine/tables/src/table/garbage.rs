@@ -22,12 +22,12 @@ pub(super) struct Candidate {
     pub(super) by: TxId,
     /// The row to which the item belongs.
     pub(super) row: RowId,
-    pub(super) what: What,
+    pub(super) what: GarbageKind,
 }
 
 /// The kind of a cleanup candidate.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum What {
+pub(super) enum GarbageKind {
     /// A deleted row.
     Row,
     /// The index entry of a key that the row used to have, given as the index's OID and the key.
@@ -38,11 +38,11 @@ pub(super) enum What {
     Values,
 }
 
-impl What {
+impl GarbageKind {
     /// Returns how much this candidate counts toward the queue's limit.
     fn weight(&self) -> usize {
         match self {
-            What::Entries(_, keys) => 1 + keys.len(),
+            GarbageKind::Entries(_, keys) => 1 + keys.len(),
             _ => 1,
         }
     }
@@ -60,7 +60,7 @@ struct Queue {
 pub(crate) struct Garbage {
     queue: Mutex<Queue>,
     /// The number of candidates dropped because the queue was full.
-    lost: AtomicU64,
+    overflow_count: AtomicU64,
 }
 
 /// The state shared by all handles of one table.
@@ -77,7 +77,7 @@ impl Garbage {
             queue.weight += weight;
             queue.candidates.push_back(candidate);
         } else {
-            self.lost.fetch_add(1, Ordering::Relaxed);
+            self.overflow_count.fetch_add(1, Ordering::Relaxed);
             METRICS.garbage_lost.inc();
         }
     }
@@ -94,12 +94,12 @@ impl Garbage {
     }
 
     /// Returns the number of candidates dropped because the queue was full.
-    pub(super) fn lost(&self) -> u64 {
-        self.lost.load(Ordering::Relaxed)
+    pub(super) fn overflow_count(&self) -> u64 {
+        self.overflow_count.load(Ordering::Relaxed)
     }
 
     /// Records that a full-table vacuum has covered `lost` dropped candidates.
-    pub(super) fn found(&self, lost: u64) {
-        self.lost.fetch_sub(lost, Ordering::Relaxed);
+    pub(super) fn clear_overflow(&self, lost: u64) {
+        self.overflow_count.fetch_sub(lost, Ordering::Relaxed);
     }
 }

@@ -7,11 +7,11 @@ use sextant_pages::btree::{Edit, Tree};
 use sextant_pages::buffer::Step;
 use tokio::sync::MutexGuard;
 
-use super::garbage::{Candidate, What};
+use super::garbage::{Candidate, GarbageKind};
 use super::unique::Conflict;
 use super::{RowId, Table};
 use crate::turn;
-use crate::txn::runs::Before;
+use crate::txn::runs::BulkInsertMark;
 use crate::txn::version::Header;
 use crate::txn::visibility::split;
 use crate::txn::{KeyRange, LockWait, Transaction, TxnError};
@@ -154,8 +154,8 @@ impl Index {
         if !txn.is_fresh(&table.tree, row.0) {
             self.note_obsolete(txn, table, key, row).await?;
         }
-        let _gate = table.system.unique_gate(self.oid, key).await;
-        let before = table.system.runs.before();
+        let _gate = table.system.lock_unique_key(self.oid, key).await;
+        let before = table.system.runs.mark();
         let mut conflict = self.unique_conflict(txn, table, key, row).await?;
         self.put_entry(table, &entry).await?;
         if conflict.is_none() && table.system.runs.entered_since(before) {
@@ -193,8 +193,8 @@ impl Index {
         row: RowId,
     ) -> Result<bool, TxnError> {
         let entry = entry_key(key, row);
-        let _gate = table.system.unique_gate(self.oid, key).await;
-        let before = table.system.runs.before();
+        let _gate = table.system.lock_unique_key(self.oid, key).await;
+        let before = table.system.runs.mark();
         if self.unique_conflict(txn, table, key, row).await?.is_some() {
             return Ok(false);
         }
@@ -228,10 +228,10 @@ impl Index {
         table: &'t Table,
         key: &[u8],
         row: RowId,
-    ) -> Result<(MutexGuard<'t, ()>, Before), TxnError> {
+    ) -> Result<(MutexGuard<'t, ()>, BulkInsertMark), TxnError> {
         loop {
-            let gate = table.system.unique_gate(self.oid, key).await;
-            let before = table.system.runs.before();
+            let gate = table.system.lock_unique_key(self.oid, key).await;
+            let before = table.system.runs.mark();
             match self.unique_conflict(txn, table, key, row).await? {
                 None => return Ok((gate, before)),
                 Some(Conflict::Live(other)) => {
@@ -276,7 +276,7 @@ impl Index {
                 let (header, bytes) = split(&table.tree, &value)?;
                 let mut before = bytes.to_vec();
                 let older = match header.txid == by {
-                    true => table.system.older(&table.tree, row.0, &header, &mut before)?,
+                    true => table.system.previous_version(&table.tree, row.0, &header, &mut before)?,
                     false => None,
                 };
                 match older {
@@ -288,14 +288,14 @@ impl Index {
         if let Some(had) = had
             && had.bytes != key
         {
-            let what = What::Entry(self.oid, had.bytes);
+            let what = GarbageKind::Entry(self.oid, had.bytes);
             table.shared.garbage.add(Candidate { by, row, what });
         }
         Ok(())
     }
 
     pub(super) async fn put_entry(&self, table: &Table, entry: &[u8]) -> Result<(), TxnError> {
-        turn::give_way_often().await;
+        turn::yield_if_due_amortized().await;
         let step = |mtr: &mut sextant_pages::mtr::MiniTxn<'_>| {
             self.tree.edit(mtr, entry, |found, _| {
                 let edit = if found.is_some() { Edit::Keep } else { Edit::Put(Vec::new()) };

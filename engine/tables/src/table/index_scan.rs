@@ -10,7 +10,7 @@ use sextant_values::key::after_prefix;
 use super::index::split_entry;
 use super::{Index, RowBatch, Table};
 use crate::turn;
-use crate::txn::{KeyRange, Snapshot, Tracked, TxnError};
+use crate::txn::{KeyRange, Snapshot, SsiHandle, TxnError};
 
 /// A forward or backward scan of the index entries in a key range. Entries may be stale: the caller must fetch each row with a
 /// snapshot taken *before* the scan began, and recheck its key.
@@ -22,11 +22,11 @@ pub struct IndexScan {
     /// The bound at which the scan ends.
     until: Bound<Vec<u8>>,
     /// The serializable transaction whose reads are tracked, if any.
-    tracked: Option<Arc<Tracked>>,
+    tracked: Option<Arc<SsiHandle>>,
 }
 
 /// Returns the bound just above all keys that start with `prefix`, or `Unbounded` if no key is greater.
-fn behind(prefix: &[u8], bound: fn(Vec<u8>) -> Bound<Vec<u8>>) -> Bound<Vec<u8>> {
+fn bound_after_prefix(prefix: &[u8], bound: fn(Vec<u8>) -> Bound<Vec<u8>>) -> Bound<Vec<u8>> {
     after_prefix(prefix).map_or(Bound::Unbounded, bound)
 }
 
@@ -44,14 +44,14 @@ impl IndexScan {
         let mut empty = false;
         let lower = match lower {
             Bound::Excluded(prefix) => {
-                let start = behind(&prefix, Bound::Included);
+                let start = bound_after_prefix(&prefix, Bound::Included);
                 empty = start == Bound::Unbounded;
                 start
             }
             other => other,
         };
         let upper = match upper {
-            Bound::Included(prefix) => behind(&prefix, Bound::Excluded),
+            Bound::Included(prefix) => bound_after_prefix(&prefix, Bound::Excluded),
             other => other,
         };
         let (from, until) = match direction {
@@ -88,7 +88,7 @@ impl IndexScan {
                 }
             }
         }
-        turn::give_way().await;
+        turn::yield_if_due().await;
         if let Resume::Continue(next) = resume {
             self.from = Some(next);
         }
@@ -148,8 +148,8 @@ impl IndexScan {
             Resume::Done | Resume::Stopped => until,
         };
         match self.direction {
-            Direction::Forward => KeyRange::between(from, to).and(&KeyRange::between(from, until)),
-            Direction::Backward => KeyRange::between(to, from).and(&KeyRange::between(until, from)),
+            Direction::Forward => KeyRange::between(from, to).intersection(&KeyRange::between(from, until)),
+            Direction::Backward => KeyRange::between(to, from).intersection(&KeyRange::between(until, from)),
         }
     }
 }
@@ -160,9 +160,9 @@ mod tests {
 
     #[test]
     fn behind_a_prefix_is_above_all_that_begin_with_it() {
-        assert_eq!(behind(&[1, 2], Bound::Excluded), Bound::Excluded(vec![1, 3]));
-        assert_eq!(behind(&[1, 255, 255], Bound::Included), Bound::Included(vec![2]));
-        assert_eq!(behind(&[255, 255], Bound::Excluded), Bound::Unbounded);
-        assert_eq!(behind(&[], Bound::Excluded), Bound::Unbounded);
+        assert_eq!(bound_after_prefix(&[1, 2], Bound::Excluded), Bound::Excluded(vec![1, 3]));
+        assert_eq!(bound_after_prefix(&[1, 255, 255], Bound::Included), Bound::Included(vec![2]));
+        assert_eq!(bound_after_prefix(&[255, 255], Bound::Excluded), Bound::Unbounded);
+        assert_eq!(bound_after_prefix(&[], Bound::Excluded), Bound::Unbounded);
     }
 }

@@ -20,15 +20,15 @@ impl Table {
     ) -> Result<LockOutcome, TxnError> {
         let mark = txn.locks_taken();
         txn.lock_row_key(self.oid, row.0, RowLock::KeyShare, wait).await?;
-        if self.keys_stand(txn, row, keys, out).await? {
+        if self.keys_unchanged(txn, row, keys, out).await? {
             return Ok(LockOutcome::Locked);
         }
-        self.judge(txn, row, (RowLock::KeyShare, wait), mark, out).await
+        self.lock_outcome(txn, row, (RowLock::KeyShare, wait), mark, out).await
     }
 
     /// Whether all versions from the newest back to the snapshot's have the same keys. If so, puts the snapshot's version in
     /// `out`.
-    async fn keys_stand(
+    async fn keys_unchanged(
         &self,
         txn: &mut Transaction,
         row: RowId,
@@ -51,7 +51,7 @@ impl Table {
                     if header.deleted {
                         return Ok(false);
                     }
-                    let is_seen = TransactionSystem::decide(&snapshot, header, outcome);
+                    let is_seen = TransactionSystem::is_visible(&snapshot, header, outcome);
                     if is_seen && newer.is_none() {
                         stand = true;
                     } else {

@@ -7,12 +7,12 @@ use sextant_pages::buffer::{Step, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::Lsn;
 
-use super::garbage::{Candidate, What};
+use super::garbage::{Candidate, GarbageKind};
 use super::{RowBytes, RowId, Table, row_key};
 use crate::turn;
-use crate::txn::undo::{Newer, Slot, append, encode};
+use crate::txn::undo::{NewerVersion, UndoSlot, append, encode};
 use crate::txn::version::Header;
-use crate::txn::{KeyRange, LockWait, Outcome, Own, RowLock, Transaction, TxId, TxnError};
+use crate::txn::{KeyRange, LockWait, Outcome, OwnTxIds, RowLock, Transaction, TxId, TxnError};
 
 /// The state in which [`Table::lock_row`] found a row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -50,7 +50,7 @@ pub(super) struct Change<'a> {
     /// The new contents, or `None` to delete the row.
     pub(super) new: Option<RowBytes<'a>>,
     pub(super) by: TxId,
-    pub(super) own: Own,
+    pub(super) own: OwnTxIds,
     pub(super) command: u32,
 }
 
@@ -67,7 +67,7 @@ impl Table {
     ) -> Result<LockOutcome, TxnError> {
         let mark = txn.locks_taken();
         self.take_row_lock(txn, row, lock, wait).await?;
-        self.judge(txn, row, (lock, wait), mark, out).await
+        self.lock_outcome(txn, row, (lock, wait), mark, out).await
     }
 
     /// Acquires the row lock. At REPEATABLE READ or above, it does not wait for a row that has changed since the snapshot, because
@@ -108,7 +108,7 @@ impl Table {
 
     /// Whether another transaction changed the row and committed after this transaction's snapshot was taken.
     async fn changed_since(&self, txn: &mut Transaction, row: RowId) -> Result<bool, TxnError> {
-        let seen = txn.seen();
+        let seen = txn.snapshot_lsn();
         let changed = self.newest_version(row, |_, outcome, _| match outcome {
             Outcome::InProgress => Continue(()),
             outcome => Break(matches!(outcome, Outcome::Committed(lsn) if lsn > seen)),
@@ -118,7 +118,7 @@ impl Table {
 
     /// Determines the [`LockOutcome`] of a row that was just locked. `mark` is the number of locks that the transaction held
     /// before.
-    pub(super) async fn judge(
+    pub(super) async fn lock_outcome(
         &self,
         txn: &mut Transaction,
         row: RowId,
@@ -126,7 +126,7 @@ impl Table {
         mark: usize,
         out: &mut Vec<u8>,
     ) -> Result<LockOutcome, TxnError> {
-        let seen = txn.seen();
+        let seen = txn.snapshot_lsn();
         let outcome = loop {
             let head = self.head(txn, row, lock, out).await?;
             break match head {
@@ -264,7 +264,7 @@ impl Table {
     pub(super) async fn apply(&self, txn: &mut Transaction, change: Change<'_>) -> Result<(), TxnError> {
         let Change { row, new, .. } = change;
         txn.changed(&self.tree, row.0);
-        turn::give_way_often().await;
+        turn::yield_if_due_amortized().await;
         let mut undo = Vec::new();
         loop {
             let slot = txn.undo_slot().await?;
@@ -276,8 +276,8 @@ impl Table {
             match changed {
                 Changed::Done { was_large } => {
                     let what = match new {
-                        None => Some(What::Row),
-                        Some(_) => was_large.then_some(What::Values),
+                        None => Some(GarbageKind::Row),
+                        Some(_) => was_large.then_some(GarbageKind::Values),
                     };
                     if let Some(what) = what {
                         self.shared.garbage.add(Candidate { by: change.by, row, what });
@@ -300,7 +300,7 @@ impl Table {
         &self,
         mtr: &mut MiniTxn<'_>,
         change: &Change<'_>,
-        slot: &Slot,
+        slot: &UndoSlot,
         undo: &mut Vec<u8>,
     ) -> Step<Changed> {
         self.tree.edit(mtr, &row_key(change.row.0), |value, mtr| {
@@ -316,7 +316,7 @@ impl Table {
             if current.header.deleted {
                 return Ok((Edit::Keep, Changed::Gone));
             }
-            let newer = Newer {
+            let newer = NewerVersion {
                 writer: change.by,
                 root: self.tree.root,
                 row: change.row.0,
@@ -341,7 +341,7 @@ impl Table {
 }
 
 impl Head {
-    fn of(header: &Header, outcome: Outcome, own: &Own) -> Head {
+    fn of(header: &Header, outcome: Outcome, own: &OwnTxIds) -> Head {
         let Header { deleted, command, txid, .. } = *header;
         match outcome {
             Outcome::Committed(lsn) => Head::Committed { by: txid, lsn, deleted },

@@ -9,7 +9,7 @@ use super::run::put_run;
 use super::{RowBytes, RowId, Table, row_key};
 use crate::turn;
 use crate::txn::version::{HEADER, Header};
-use crate::txn::visibility::Sight;
+use crate::txn::visibility::VisibilityResult;
 use crate::txn::{KeyRange, Outcome, Snapshot, Transaction, TxId, TxnError};
 
 impl Table {
@@ -89,7 +89,7 @@ impl Table {
     }
 
     async fn put_new(&self, id: u64, value: &[u8]) -> Result<(), TxnError> {
-        turn::give_way_often().await;
+        turn::yield_if_due_amortized().await;
         let key = row_key(id);
         let step = |mtr: &mut MiniTxn<'_>| {
             self.tree.edit(mtr, &key, |old, _| {
@@ -114,7 +114,7 @@ impl Table {
         near: &mut Near,
         out: &mut Vec<u8>,
     ) -> Result<bool, TxnError> {
-        turn::give_way_often().await;
+        turn::yield_if_due_amortized().await;
         if let Some(tracked) = &snapshot.tracked {
             tracked.reads(self.oid, &KeyRange::numbers(row.0..row.0 + 1))?;
         }
@@ -129,7 +129,7 @@ impl Table {
                 let at_once = self.tree.lookup_near(self.system.pool(), &key, near, |found| {
                     let found = found?;
                     let known = Header::split(found)
-                        .and_then(|(h, _)| Some((self.system.sees_at_once(snapshot, &h)?, h)));
+                        .and_then(|(h, _)| Some((self.system.cached_visibility(snapshot, &h)?, h)));
                     match known {
                         Some((true, header)) => {
                             out.clear();
@@ -143,16 +143,16 @@ impl Table {
                     }
                 })?;
                 match at_once {
-                    None => Ok(Sight { seen: None, missed: None }),
-                    Some(Some(seen)) => Ok(Sight { seen, missed: None }),
+                    None => Ok(VisibilityResult { visible: None, skipped_writer: None }),
+                    Some(Some(seen)) => Ok(VisibilityResult { visible: seen, skipped_writer: None }),
                     Some(None) => self.system.visible(snapshot, &self.tree, row.0, &value, out),
                 }
             })
             .await?;
-        if let (Some(tracked), Some(by)) = (&snapshot.tracked, sight.missed) {
-            tracked.missed(self.oid, by)?;
+        if let (Some(tracked), Some(by)) = (&snapshot.tracked, sight.skipped_writer) {
+            tracked.skipped_version(self.oid, by)?;
         }
-        Ok(sight.seen.is_some())
+        Ok(sight.visible.is_some())
     }
 
     /// Returns the transaction and command that wrote the row version that a statement is working with. That is the transaction's
@@ -166,7 +166,7 @@ impl Table {
         let own = txn.own();
         let writer = self.newest_version(row, |header, outcome, _| {
             let is_it = match outcome {
-                Outcome::Committed(lsn) => lsn <= snapshot.lsn || txn.has_row(self.oid, row.0),
+                Outcome::Committed(lsn) => lsn <= snapshot.lsn || txn.has_row_lock(self.oid, row.0),
                 _ => own.contains(header.txid),
             };
             if is_it { Break((header.txid, header.command)) } else { Continue(()) }

@@ -26,7 +26,7 @@ const ROW: usize = 8;
 pub(super) async fn put_run(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]) -> Result<(), TxnError> {
     let mut rest = run;
     while !rest.is_empty() {
-        turn::give_way().await;
+        turn::yield_if_due().await;
         let log = run_log(rest);
         if log > FEW_PAGES {
             space::read_free(pool, (log / PAGE_SIZE as u64) as usize + 1).await?;
@@ -40,10 +40,14 @@ pub(super) async fn put_run(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]
 
 /// Inserts sorted entries into a unique index. Returns the positions of the entries that were skipped because another row has, or
 /// may have, the same key.
-async fn put_alone(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]) -> Result<Vec<usize>, TxnError> {
+async fn put_unique_run(
+    pool: &BufferPool,
+    tree: &Tree,
+    run: &[RunEntry<'_>],
+) -> Result<Vec<usize>, TxnError> {
     let (mut at, mut refused) = (0, Vec::new());
     while at < run.len() {
-        turn::give_way().await;
+        turn::yield_if_due().await;
         let rest = &run[at..];
         let mut here = Vec::new();
         let step = |mtr: &mut MiniTxn<'_>| {
@@ -154,20 +158,20 @@ impl NewKeys {
     }
 
     /// Whether the entries are already sorted.
-    pub(super) fn ascend(&self) -> bool {
+    pub(super) fn is_sorted(&self) -> bool {
         self.places.is_sorted_by(|a, b| a.order(b, &self.bytes).is_le())
     }
 
     /// Sorts the entries in pieces, yielding between them.
     pub(super) async fn sort(&mut self) {
-        if self.ascend() {
+        if self.is_sorted() {
             return;
         }
         let NewKeys { bytes, places } = self;
         let order = |a: &Place, b: &Place| a.order(b, bytes);
         let mut parts = vec![&mut places[..]];
         while let Some(part) = parts.pop() {
-            turn::give_way().await;
+            turn::yield_if_due().await;
             if part.len() <= SORTED_AT_ONCE {
                 part.sort_unstable_by(order);
                 continue;
@@ -198,7 +202,7 @@ impl Index {
             let alone = entries(true);
             if !alone.is_empty() {
                 let _running = table.system.runs.begin();
-                let refused = put_alone(pool, &self.tree, &alone).await?;
+                let refused = put_unique_run(pool, &self.tree, &alone).await?;
                 left.extend(
                     refused
                         .iter()

@@ -10,7 +10,7 @@ use sextant_redo::PAGE_SIZE;
 use sextant_redo::excerpt::{ROWS_END, Selection, row_from};
 
 use super::ahead::ReadAhead;
-use super::selecting::Selecting;
+use super::selecting::PushdownScan;
 use super::values::is_value;
 use super::{RowBatch, RowId, Table, row_key};
 use crate::turn;
@@ -28,7 +28,7 @@ pub struct TableScan {
     last: Last,
     ahead: ReadAhead,
     /// The pushdown state, which replaces normal prefetching while storage nodes filter the leaves.
-    selecting: Option<Box<Selecting>>,
+    selecting: Option<Box<PushdownScan>>,
     /// Whether the caller has already been asked for its pushdown selection.
     is_told: bool,
 }
@@ -85,7 +85,7 @@ impl TableScan {
         (self.from, self.end) = (Some(Bound::Included(row_key(from.0).to_vec())), end.0);
         self.ahead.end = Some(row_key(end.0));
         if let Some(selecting) = &mut self.selecting {
-            **selecting = Selecting::new(selecting.selection.clone(), from.0..end.0, selecting.is_forced);
+            **selecting = PushdownScan::new(selecting.selection.clone(), from.0..end.0, selecting.is_forced);
         }
     }
 
@@ -98,10 +98,10 @@ impl TableScan {
     /// Like [`TableScan::select`]. With `is_forced`, which is for tests, `wanted` is called at once, and storage also filters
     /// leaves that are in the cache.
     pub fn select_with(&mut self, is_forced: bool, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
-        if let (true, false, Some(from)) = (self.ahead.passes_by || is_forced, self.is_told, &self.from) {
+        if let (true, false, Some(from)) = (self.ahead.is_bulk_read || is_forced, self.is_told, &self.from) {
             self.is_told = true;
             self.selecting = wanted()
-                .map(|selection| Box::new(Selecting::new(selection, first_id(from)..self.end, is_forced)));
+                .map(|selection| Box::new(PushdownScan::new(selection, first_id(from)..self.end, is_forced)));
         }
     }
 
@@ -136,17 +136,17 @@ impl TableScan {
             }
         }
         if !self.unsettled.is_empty() {
-            Box::pin(self.settle(table, out)).await?;
+            Box::pin(self.resolve_visibility(table, out)).await?;
         }
         // A scan of cached pages never waits, so it must yield explicitly.
-        turn::give_way().await;
+        turn::yield_if_due().await;
         Ok(true)
     }
 
     /// Appends the rows of the next leaf from a page filtered by storage, and advances the scan. Returns false if no usable
     /// filtered page exists.
     async fn read_excerpt(&mut self, table: &Table, from: u64, out: &mut RowBatch) -> Result<bool, TxnError> {
-        self.selecting.take_if(|selecting| selecting.is_vain());
+        self.selecting.take_if(|selecting| selecting.is_ineffective());
         let Some(selecting) = &mut self.selecting else { return Ok(false) };
         let Some(excerpt) = selecting.excerpt_at(table, &self.snapshot, from).await? else {
             return Ok(false);
@@ -176,7 +176,7 @@ impl TableScan {
         if self.selecting.is_none() {
             self.ahead.next(table, &from);
         }
-        let start = out.room();
+        let start = out.arena_len();
         let copy = |out: &mut RowBatch| {
             let from = from.as_ref().map(Vec::as_slice);
             table.tree.copy_leaf(system.pool(), from, out.arena())
@@ -240,8 +240,8 @@ impl TableScan {
         if header.txid == self.last.id {
             return Some(self.last.seen);
         }
-        let outcome = system.outcome_at_once(header.txid)?;
-        let seen = TransactionSystem::decide(&self.snapshot, header, outcome);
+        let outcome = system.cached_outcome(header.txid)?;
+        let seen = TransactionSystem::is_visible(&self.snapshot, header, outcome);
         // Cache only committed transactions. The visibility of an in-progress one can depend on the command.
         if matches!(outcome, Outcome::Committed(_)) {
             self.last = Last { id: header.txid, seen };
@@ -251,7 +251,7 @@ impl TableScan {
 
     /// Finds the visible versions of rows whose newest version is invisible or of unknown visibility. No latches are held at this
     /// point.
-    async fn settle(&mut self, table: &Table, out: &mut RowBatch) -> Result<(), TxnError> {
+    async fn resolve_visibility(&mut self, table: &Table, out: &mut RowBatch) -> Result<(), TxnError> {
         let mut gone = Vec::new();
         let mut version = Vec::new();
         for at in self.unsettled.drain(..) {
@@ -261,10 +261,10 @@ impl TableScan {
                 .pool()
                 .run(|| table.system.visible(&self.snapshot, &table.tree, row.0, value, &mut version))
                 .await?;
-            if let (Some(tracked), Some(by)) = (&self.snapshot.tracked, sight.missed) {
-                tracked.missed(table.oid, by)?;
+            if let (Some(tracked), Some(by)) = (&self.snapshot.tracked, sight.skipped_writer) {
+                tracked.skipped_version(table.oid, by)?;
             }
-            if sight.seen.is_some() {
+            if sight.visible.is_some() {
                 out.replace(at, &version);
             } else {
                 gone.push(at);

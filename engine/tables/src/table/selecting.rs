@@ -8,9 +8,9 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use sextant_pages::btree::Leaves;
-use sextant_pages::buffer::Ordered;
+use sextant_pages::buffer::PendingFilteredPages;
 use sextant_redo::PAGE_SIZE;
-use sextant_redo::excerpt::{Excerpt, ROWS_END, Selection, row_from};
+use sextant_redo::excerpt::{FilteredPage, ROWS_END, Selection, row_from};
 
 use super::ahead::REQUEST;
 use super::{Table, row_key};
@@ -27,27 +27,27 @@ struct Stretch {
     ids: Range<u64>,
     /// The estimated number of leaves in the table.
     in_all: usize,
-    excerpts: Ordered,
+    excerpts: PendingFilteredPages,
 }
 
 /// The state of a scan that reads pages filtered by storage.
-pub(super) struct Selecting {
+pub(super) struct PushdownScan {
     pub(super) selection: Arc<Selection>,
     /// The row ids whose leaves have not been requested yet.
     unasked: Range<u64>,
     coming: VecDeque<Stretch>,
     /// The received filtered pages that the snapshot can use, in row id order.
-    here: VecDeque<Excerpt>,
+    here: VecDeque<FilteredPage>,
     credit: usize,
     /// Whether to request every leaf from storage, even if that saves nothing.
     pub(super) is_forced: bool,
 }
 
-impl Selecting {
+impl PushdownScan {
     /// Starts pushdown for a range of row ids.
-    pub(super) fn new(selection: Arc<Selection>, ids: Range<u64>, is_forced: bool) -> Selecting {
+    pub(super) fn new(selection: Arc<Selection>, ids: Range<u64>, is_forced: bool) -> PushdownScan {
         let unasked = ids.start..ids.end.min(ROWS_END);
-        Selecting {
+        PushdownScan {
             selection,
             unasked,
             coming: VecDeque::new(),
@@ -58,7 +58,7 @@ impl Selecting {
     }
 
     /// Whether pushdown should stop, because it saved little or nothing on most recent leaves.
-    pub(super) fn is_vain(&self) -> bool {
+    pub(super) fn is_ineffective(&self) -> bool {
         self.credit == 0 && !self.is_forced
     }
 
@@ -69,7 +69,7 @@ impl Selecting {
         table: &Table,
         snapshot: &Snapshot,
         id: u64,
-    ) -> Result<Option<Excerpt>, TxnError> {
+    ) -> Result<Option<FilteredPage>, TxnError> {
         self.ask(table).await?;
         while let Some(stretch) = self.coming.pop_front_if(|stretch| stretch.ids.start <= id) {
             self.receive(table, snapshot, stretch).await?;
@@ -108,8 +108,9 @@ impl Selecting {
         let (pool, mut whole) = (&table.system.shared_pool(), Vec::new());
         for (page, excerpt) in stretch.excerpts.arrive(pool).await {
             // The leaf may have been removed since its parent was read, and its page reused.
-            let is_ours =
-                |excerpt: &Excerpt| excerpt.root == table.tree.root && excerpt.ids.start < stretch.ids.end;
+            let is_ours = |excerpt: &FilteredPage| {
+                excerpt.root == table.tree.root && excerpt.ids.start < stretch.ids.end
+            };
             match excerpt.filter(is_ours) {
                 Some(excerpt) if sees_writers(table, snapshot, &excerpt).await? => {
                     self.count(excerpt.size() <= PAGE_SIZE / 2);
@@ -132,10 +133,10 @@ impl Selecting {
 }
 
 /// Whether every transaction that wrote a newest row version in the leaf had committed when the snapshot was taken.
-async fn sees_writers(table: &Table, snapshot: &Snapshot, excerpt: &Excerpt) -> Result<bool, TxnError> {
+async fn sees_writers(table: &Table, snapshot: &Snapshot, excerpt: &FilteredPage) -> Result<bool, TxnError> {
     let system = &table.system;
     for writer in excerpt.writers().map(TxId) {
-        let outcome = match system.outcome_at_once(writer) {
+        let outcome = match system.cached_outcome(writer) {
             Some(outcome) => outcome,
             None => system.pool().run(|| system.outcome(writer)).await?,
         };

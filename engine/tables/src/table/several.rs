@@ -9,13 +9,13 @@ use std::ops::Bound;
 use sextant_pages::btree::RunEntry;
 use sextant_pages::buffer::{Step, Stop, StorageError};
 
-use super::ahead::Passing;
+use super::ahead::TreePrefetch;
 use super::build::{BuildError, Claims};
-use super::garbage::{Candidate, What};
+use super::garbage::{Candidate, GarbageKind};
 use super::index::{entry_key, split_entry};
 use super::leaves::copy_leaf;
 use super::run::put_run;
-use super::sweep::{Sweep, Swept};
+use super::sweep::{Sweep, SweepOutcome};
 use super::{Index, RowId, Table, VacuumReport};
 use crate::spill::Sorted;
 use crate::txn::version::Header;
@@ -65,7 +65,7 @@ impl Index {
         keys: Vec<Vec<u8>>,
     ) -> Result<(), TxnError> {
         let by = txn.write_id().await?;
-        table.shared.garbage.add(Candidate { by, row, what: What::Entries(self.oid, keys) });
+        table.shared.garbage.add(Candidate { by, row, what: GarbageKind::Entries(self.oid, keys) });
         Ok(())
     }
 }
@@ -77,9 +77,9 @@ impl Sweep<'_> {
         index: &Index,
         keys: &[Vec<u8>],
         row: RowId,
-    ) -> Result<Swept, TxnError> {
+    ) -> Result<SweepOutcome, TxnError> {
         let Some(_held) = self.lock(row).await else {
-            return Ok(Swept::Busy);
+            return Ok(SweepOutcome::Busy);
         };
         let needed = match self.table.stored(row).await? {
             Some(value) => self.needed_keys(index, row, &value).await?,
@@ -90,7 +90,7 @@ impl Sweep<'_> {
             let removed = self.remove(&index.tree, &entry_key(key, row), None).await?;
             report.entries_removed += u64::from(removed);
         }
-        Ok(if report.entries_removed > 0 { Swept::Removed(report) } else { Swept::Kept })
+        Ok(if report.entries_removed > 0 { SweepOutcome::Removed(report) } else { SweepOutcome::Kept })
     }
 
     /// Returns the keys of all row versions that a snapshot may still see.
@@ -121,8 +121,8 @@ impl Sweep<'_> {
         index: &Index,
         report: &mut VacuumReport,
     ) -> Result<(), TxnError> {
-        let mut wanted = Wanted::new(index.sorted(self.table, MEMORY).await)?;
-        let (mut from, mut ahead) = (Some(Bound::Unbounded), Passing::default());
+        let mut wanted = RequiredEntries::new(index.sorted(self.table, MEMORY).await)?;
+        let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
         while let Some(start) = from {
             ahead.next(&self.table.system, &index.tree, &start);
             let (entries, next) = copy_leaf(self.pool(), &index.tree, start).await?;
@@ -143,20 +143,20 @@ impl Sweep<'_> {
 
 /// The sorted entries that the table's rows require. If the local disk fails, the list is treated as empty, so every entry is
 /// checked individually.
-struct Wanted {
+struct RequiredEntries {
     rest: Option<Sorted<Claims>>,
     /// The first required entry that has not been skipped yet.
     next: Vec<u8>,
 }
 
-impl Wanted {
-    fn new(sorted: Result<Sorted<Claims>, BuildError>) -> Result<Wanted, TxnError> {
+impl RequiredEntries {
+    fn new(sorted: Result<Sorted<Claims>, BuildError>) -> Result<RequiredEntries, TxnError> {
         let rest = match sorted {
             Ok(sorted) => Some(sorted),
             Err(BuildError::Txn(error)) => return Err(error),
             Err(BuildError::Spill(_)) => None,
         };
-        Ok(Wanted { rest, next: Vec::new() })
+        Ok(RequiredEntries { rest, next: Vec::new() })
     }
 
     /// Whether `entry` is required. Successive calls must pass ascending entries.

@@ -20,7 +20,7 @@ use crate::txn::{LockKey, LockWait, Outcome, Owner, RowLock, TxId, TxnError};
 
 /// The result of trying to remove a cleanup candidate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Swept {
+pub(super) enum SweepOutcome {
     /// The item was removed. The report counts everything removed with it.
     Removed(VacuumReport),
     /// The item may still be visible, or was already removed.
@@ -52,31 +52,36 @@ impl Sweep<'_> {
     }
 
     /// Removes an index entry if no possibly visible version of the row has its key.
-    pub(super) async fn entry(&self, index: &Index, key: &[u8], row: RowId) -> Result<Swept, TxnError> {
-        if self.leads_somewhere(index, key, row).await? {
-            return Ok(Swept::Kept);
+    pub(super) async fn entry(
+        &self,
+        index: &Index,
+        key: &[u8],
+        row: RowId,
+    ) -> Result<SweepOutcome, TxnError> {
+        if self.is_entry_needed(index, key, row).await? {
+            return Ok(SweepOutcome::Kept);
         }
         let Some(_held) = self.lock(row).await else {
-            return Ok(Swept::Busy);
+            return Ok(SweepOutcome::Busy);
         };
-        if self.leads_somewhere(index, key, row).await? {
-            return Ok(Swept::Kept);
+        if self.is_entry_needed(index, key, row).await? {
+            return Ok(SweepOutcome::Kept);
         }
         let removed = self.remove(&index.tree, &entry_key(key, row), None).await?;
         let report = VacuumReport { entries_removed: 1, ..VacuumReport::default() };
-        Ok(if removed { Swept::Removed(report) } else { Swept::Kept })
+        Ok(if removed { SweepOutcome::Removed(report) } else { SweepOutcome::Kept })
     }
 
     /// Removes a row if none of its versions is visible. Its index entries are removed before it, and its large values after it.
-    pub(super) async fn row(&self, row: RowId, indexes: &[Index]) -> Result<Swept, TxnError> {
+    pub(super) async fn row(&self, row: RowId, indexes: &[Index]) -> Result<SweepOutcome, TxnError> {
         let Some(value) = self.table.stored(row).await? else {
-            return Ok(Swept::Kept);
+            return Ok(SweepOutcome::Kept);
         };
         if self.any_version(row, &value, |_, _| Ok(true)).await? {
-            return Ok(Swept::Kept);
+            return Ok(SweepOutcome::Kept);
         }
         let Some(_held) = self.lock(row).await else {
-            return Ok(Swept::Busy);
+            return Ok(SweepOutcome::Busy);
         };
         // Remove the entries of the last version. Entries of earlier versions were queued for cleanup when the key changed.
         let last = |index| self.last_keys(row, &value, index);
@@ -88,13 +93,13 @@ impl Sweep<'_> {
             }
         }
         if !self.remove(&self.table.tree, &row_key(row.0), Some(&value)).await? {
-            return Ok(Swept::Kept);
+            return Ok(SweepOutcome::Kept);
         }
         report.rows_removed = 1;
         if split(&self.table.tree, &value).is_ok_and(|(header, _)| header.large) {
             report.values_removed = self.unneeded_values(row).await?.0;
         }
-        Ok(Swept::Removed(report))
+        Ok(SweepOutcome::Removed(report))
     }
 
     fn last_keys(&self, row: RowId, value: &[u8], index: &Index) -> Step<Vec<IndexKey>> {
@@ -107,16 +112,16 @@ impl Sweep<'_> {
     }
 
     /// Removes those large values of a row that no possibly visible version references.
-    pub(super) async fn values(&self, row: RowId) -> Result<Swept, TxnError> {
+    pub(super) async fn values(&self, row: RowId) -> Result<SweepOutcome, TxnError> {
         let Some(_held) = self.lock(row).await else {
-            return Ok(Swept::Busy);
+            return Ok(SweepOutcome::Busy);
         };
         let (values_removed, busy) = self.unneeded_values(row).await?;
         let report = VacuumReport { values_removed, ..VacuumReport::default() };
         Ok(match (values_removed, busy) {
-            (_, true) => Swept::Busy,
-            (0, false) => Swept::Kept,
-            (_, false) => Swept::Removed(report),
+            (_, true) => SweepOutcome::Busy,
+            (0, false) => SweepOutcome::Kept,
+            (_, false) => SweepOutcome::Removed(report),
         })
     }
 
@@ -176,7 +181,7 @@ impl Sweep<'_> {
     }
 
     /// Whether any possibly visible version of the row has this key.
-    async fn leads_somewhere(&self, index: &Index, key: &[u8], row: RowId) -> Result<bool, TxnError> {
+    async fn is_entry_needed(&self, index: &Index, key: &[u8], row: RowId) -> Result<bool, TxnError> {
         match self.table.stored(row).await? {
             None => Ok(false),
             Some(value) => {

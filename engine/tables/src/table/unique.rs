@@ -6,7 +6,7 @@ use sextant_pages::btree::{Direction, Resume};
 
 use super::index::split_entry;
 use super::{Index, RowId, Table};
-use crate::txn::{Outcome, Own, Transaction, TxId, TxnError};
+use crate::txn::{Outcome, OwnTxIds, Transaction, TxId, TxnError};
 
 /// A conflict with another row that has the same unique key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -28,7 +28,7 @@ struct Verdict {
 
 impl Verdict {
     /// Examines the next older version that is not rolled back.
-    fn see(&mut self, txid: TxId, outcome: Outcome, has_key: bool, own: &Own) {
+    fn see(&mut self, txid: TxId, outcome: Outcome, has_key: bool, own: &OwnTxIds) {
         if self.decided {
             return;
         }
@@ -115,7 +115,7 @@ impl Index {
         let mut snapshot = txn.snapshot();
         snapshot.command = u32::MAX;
         let mut bytes = Vec::new();
-        let step = || match table.system.visible(&snapshot, &table.tree, row.0, value, &mut bytes)?.seen {
+        let step = || match table.system.visible(&snapshot, &table.tree, row.0, value, &mut bytes)?.visible {
             Some(header) => self.key(table, row, &header, &bytes),
             None => Ok(None),
         };
@@ -167,8 +167,8 @@ mod tests {
 
     use super::*;
 
-    fn own() -> Own {
-        let mut own = Own::default();
+    fn own() -> OwnTxIds {
+        let mut own = OwnTxIds::default();
         own.begin(TxId(1));
         own
     }

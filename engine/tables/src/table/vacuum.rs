@@ -4,11 +4,11 @@
 
 use std::ops::Bound;
 
-use super::ahead::Passing;
+use super::ahead::TreePrefetch;
 use super::index::split_entry;
 use super::leaves::{copy_leaf, copy_rows};
 use super::scan::row_of;
-use super::sweep::{Sweep, Swept};
+use super::sweep::{Sweep, SweepOutcome};
 use super::values::{end_of_rows, last_of_row};
 use super::{Index, KeyOf, Table};
 use crate::txn::version::Header;
@@ -30,8 +30,8 @@ pub struct VacuumReport {
 }
 
 impl VacuumReport {
-    pub(super) fn take(&mut self, swept: &Swept) {
-        if let Swept::Removed(more) = swept {
+    pub(super) fn take(&mut self, swept: &SweepOutcome) {
+        if let SweepOutcome::Removed(more) = swept {
             self.rows_removed += more.rows_removed;
             self.entries_removed += more.entries_removed;
             self.values_removed += more.values_removed;
@@ -51,7 +51,7 @@ impl Table {
     pub async fn vacuum(&self, indexes: &[Index]) -> Result<VacuumReport, TxnError> {
         let mut txn = self.system.begin(Isolation::RepeatableRead);
         txn.begin_statement();
-        let lost = self.shared.garbage.lost();
+        let lost = self.shared.garbage.overflow_count();
         let sweep = Sweep { table: self, owner: txn.owner(), horizon: self.system.horizon() };
         let mut report = VacuumReport::default();
         for index in indexes {
@@ -62,7 +62,7 @@ impl Table {
         }
         sweep.table(indexes, &mut report).await?;
         sweep.all_values(&mut report).await?;
-        self.shared.garbage.found(lost);
+        self.shared.garbage.clear_overflow(lost);
         report.count();
         Ok(report)
     }
@@ -70,7 +70,7 @@ impl Table {
 
 impl Sweep<'_> {
     async fn index(&self, index: &Index, report: &mut VacuumReport) -> Result<(), TxnError> {
-        let (mut from, mut ahead) = (Some(Bound::Unbounded), Passing::default());
+        let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
         while let Some(start) = from {
             ahead.next(&self.table.system, &index.tree, &start);
             let (entries, next) = copy_leaf(self.pool(), &index.tree, start).await?;
@@ -88,12 +88,12 @@ impl Sweep<'_> {
 
     /// Whether a row's newest version is known, without reading a page, to be neither deleted nor rolled back.
     fn is_alive(&self, value: &[u8]) -> bool {
-        let is_there = |id| !matches!(self.table.system.outcome_at_once(id), None | Some(Outcome::Aborted));
+        let is_there = |id| !matches!(self.table.system.cached_outcome(id), None | Some(Outcome::Aborted));
         Header::split(value).is_some_and(|(header, _)| !header.deleted && is_there(header.txid))
     }
 
     async fn table(&self, indexes: &[Index], report: &mut VacuumReport) -> Result<(), TxnError> {
-        let (mut from, mut ahead) = (Some(Bound::Unbounded), Passing::default());
+        let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
         while let Some(start) = from {
             ahead.next(&self.table.system, &self.table.tree, &start);
             let (rows, next) = copy_rows(self.pool(), &self.table.tree, start).await?;

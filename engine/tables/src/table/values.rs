@@ -20,9 +20,9 @@ use std::ops::{Bound, ControlFlow};
 
 use sextant_pages::btree::{Direction, Resume, RunEntry, Tree};
 use sextant_pages::buffer::{BufferPool, Step, Stop, StorageError};
-use sextant_values::large::{self, Filling, LargeRef};
+use sextant_values::large::{self, LargeRef, LargeValueInliner};
 
-use super::garbage::{Candidate, What};
+use super::garbage::{Candidate, GarbageKind};
 use super::run::put_run;
 use super::{RowId, Table};
 use crate::turn;
@@ -158,7 +158,7 @@ impl Table {
         }
         let by = txn.write_id().await?;
         let at = LargeRef { writer: by.0, number: txn.next_value(), len: value.len() as u32 };
-        self.shared.garbage.add(Candidate { by, row, what: What::Values });
+        self.shared.garbage.add(Candidate { by, row, what: GarbageKind::Values });
         self.put_chunks(row, at, value).await?;
         Ok(at)
     }
@@ -185,7 +185,8 @@ impl Table {
     ) -> Result<(), TxnError> {
         let mut copied = HashSet::new();
         for bytes in versions {
-            for (_, at) in Filling::new(bytes).ok_or_else(|| damaged_list(&source.tree))?.missing() {
+            for (_, at) in LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&source.tree))?.missing()
+            {
                 if copied.insert((at.writer, at.number)) {
                     let mut value = Vec::new();
                     source.read_value(from, at, &mut value).await?;
@@ -203,7 +204,7 @@ impl Table {
         bytes: &[u8],
         wanted: impl Fn(usize) -> bool,
     ) -> Result<Vec<u8>, TxnError> {
-        let mut filling = Filling::new(bytes).ok_or_else(|| damaged_list(&self.tree))?;
+        let mut filling = LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&self.tree))?;
         for (column, at) in filling.missing() {
             if wanted(column) {
                 let start = filling.bytes().len();
@@ -223,7 +224,7 @@ impl Table {
         into.reserve(SET_ASIDE.min(at.len as usize));
         let mut reading = Reading::new(self.tree, row, at, into);
         while !reading.is_whole() {
-            turn::give_way_often().await;
+            turn::yield_if_due_amortized().await;
             self.system.pool().run(|| reading.step(self.system.pool())).await?;
         }
         Ok(())
@@ -236,7 +237,7 @@ impl Table {
         bytes: &'b [u8],
         wanted: &[usize],
     ) -> Step<Cow<'b, [u8]>> {
-        let mut filling = Filling::new(bytes).ok_or_else(|| damaged_list(&self.tree))?;
+        let mut filling = LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&self.tree))?;
         let mut missing = filling.missing();
         missing.retain(|(column, _)| wanted.contains(column));
         if missing.is_empty() {

@@ -12,7 +12,7 @@ use super::{Outcome, Owner, TxId};
 
 /// An in-progress transaction or subtransaction that has an id.
 #[derive(Debug)]
-pub(crate) struct Active {
+pub(crate) struct ActiveTxn {
     pub(crate) id: TxId,
     pub(crate) owner: Owner,
     /// The page and offset of the transaction's slot in the commit table.
@@ -23,9 +23,9 @@ pub(crate) struct Active {
     ended: Notify,
 }
 
-impl Active {
-    pub(crate) fn new(id: TxId, owner: Owner, slot: (PageId, usize)) -> Arc<Active> {
-        Arc::new(Active {
+impl ActiveTxn {
+    pub(crate) fn new(id: TxId, owner: Owner, slot: (PageId, usize)) -> Arc<ActiveTxn> {
+        Arc::new(ActiveTxn {
             id,
             owner,
             slot,
@@ -59,7 +59,7 @@ impl Active {
 }
 
 /// A handle for checking whether a transaction's commit record has been appended to the log.
-pub struct CommitSign(pub(super) Option<Arc<Active>>);
+pub struct CommitSign(pub(super) Option<Arc<ActiveTxn>>);
 
 impl CommitSign {
     /// Whether the commit record has been appended. It may not be durable yet.
@@ -72,15 +72,15 @@ impl CommitSign {
 /// The set of in-progress transactions, by id.
 #[derive(Debug, Default)]
 pub(crate) struct ActiveSet {
-    by_id: Mutex<HashMap<TxId, Arc<Active>>>,
+    by_id: Mutex<HashMap<TxId, Arc<ActiveTxn>>>,
 }
 
 impl ActiveSet {
-    pub(crate) fn insert(&self, active: Arc<Active>) {
+    pub(crate) fn insert(&self, active: Arc<ActiveTxn>) {
         self.by_id.lock().insert(active.id, active);
     }
 
-    pub(crate) fn get(&self, id: TxId) -> Option<Arc<Active>> {
+    pub(crate) fn get(&self, id: TxId) -> Option<Arc<ActiveTxn>> {
         self.by_id.lock().get(&id).cloned()
     }
 
@@ -91,7 +91,7 @@ impl ActiveSet {
     }
 
     /// Removes a finished transaction and wakes the tasks that wait for it.
-    pub(crate) fn end(&self, active: &Active) {
+    pub(crate) fn end(&self, active: &ActiveTxn) {
         self.by_id.lock().remove(&active.id);
         active.over.store(true, Ordering::Release);
         active.ended.notify_waiters();

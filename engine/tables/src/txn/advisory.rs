@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
-use super::lock::{Mode, Taken};
+use super::lock::{AcquiredLock, Mode};
 use super::{DatabaseNumber, LockKey, LockWait, Owner, TransactionSystem, TxnError};
 
 /// How long an advisory lock is held.
@@ -203,7 +203,7 @@ impl SessionLocks {
         let left = gone.iter().map(|gone| {
             let key = gone.key(self.system.number);
             let same = held.iter().filter(|held| held.key(self.system.number) == key);
-            Taken { key, before: same.fold(0, |bits, held| bits | held.mode().bit) }
+            AcquiredLock { key, before: same.fold(0, |bits, held| bits | held.mode().bit) }
         });
         self.system.locks.retract(self.owner, &left.collect::<Vec<_>>());
     }

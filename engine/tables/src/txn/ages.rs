@@ -9,12 +9,12 @@ const NOTES: usize = 256;
 
 /// Timestamped samples of the snapshot counter.
 #[derive(Debug, Default)]
-pub(super) struct Ages {
+pub(super) struct SnapshotAges {
     /// Each sample's time and the next snapshot number at that time, oldest first.
     notes: VecDeque<(Instant, u64)>,
 }
 
-impl Ages {
+impl SnapshotAges {
     /// Records the counter value `next`, and returns a lower bound on the age of snapshot number `oldest`.
     pub(super) fn observe(&mut self, now: Instant, oldest: Option<u64>, next: u64) -> Duration {
         let Some(oldest) = oldest else {
@@ -50,7 +50,7 @@ mod tests {
     fn the_age_is_counted_from_the_first_note_that_saw_it() {
         let start = Instant::now();
         let at = |ms| start + Duration::from_millis(ms);
-        let mut ages = Ages::default();
+        let mut ages = SnapshotAges::default();
         assert_eq!(ages.observe(at(0), None, 5), Duration::ZERO);
         assert_eq!(ages.observe(at(250), Some(5), 7), Duration::ZERO);
         assert_eq!(ages.observe(at(500), Some(5), 9), Duration::from_millis(250));

@@ -8,7 +8,7 @@ use std::time::Duration;
 use sextant_pages::buffer::StorageError;
 
 use super::TransactionSystem;
-use super::clock::note_second;
+use super::clock::log_current_second;
 use super::metrics::METRICS;
 use super::undo::ReclaimReport;
 
@@ -29,12 +29,12 @@ async fn tidy(system: Weak<TransactionSystem>) {
         let Some(system) = system.upgrade() else {
             return;
         };
-        if let Err(error) = note_second(system.pool(), &mut clock).await
+        if let Err(error) = log_current_second(system.pool(), &mut clock).await
             && ends(&error, "timestamp logging")
         {
             return;
         }
-        match system.tidy().await {
+        match system.run_maintenance().await {
             // A large pass suggests that more work is waiting.
             Ok(report) if report.reclaimed >= MUCH => pause = INTERVAL / 50,
             Ok(_) => pause = INTERVAL,
@@ -76,7 +76,7 @@ fn ends(error: &StorageError, what: &str) -> bool {
 
 impl TransactionSystem {
     /// Runs one maintenance pass, which updates the metrics, advances the minimum read point and reclaims undo pages.
-    pub(crate) async fn tidy(&self) -> Result<ReclaimReport, StorageError> {
+    pub(crate) async fn run_maintenance(&self) -> Result<ReclaimReport, StorageError> {
         let mut before = self.tidying.lock().await;
         let horizon = self.horizon();
         let store = self.pool().store();

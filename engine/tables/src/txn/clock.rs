@@ -9,21 +9,24 @@ use sextant_redo::Lsn;
 /// The second that was last logged and the newest LSN at that time. The LSN stops the clock's own records from keeping an idle
 /// volume busy.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Noted {
+pub(super) struct LoggedTime {
     second: u32,
     last: Lsn,
 }
 
 /// Writes the current second to the control page if it has changed and anything was logged since the last write. Opening a volume
 /// alone logs nothing.
-pub(super) async fn note_second(pool: &BufferPool, noted: &mut Option<Noted>) -> Result<(), StorageError> {
+pub(super) async fn log_current_second(
+    pool: &BufferPool,
+    noted: &mut Option<LoggedTime>,
+) -> Result<(), StorageError> {
     let (second, last) = (pool.store().second(), pool.store().last());
-    let before = *noted.get_or_insert(Noted { second, last });
+    let before = *noted.get_or_insert(LoggedTime { second, last });
     if second == 0 || second == before.second || last == before.last {
         return Ok(());
     }
     let (_, last) = pool.write(|mtr| Roots::set(mtr, Roots::CLOCK, second.into())).await?;
-    *noted = Some(Noted { second, last });
+    *noted = Some(LoggedTime { second, last });
     Ok(())
 }
 
@@ -51,7 +54,7 @@ mod tests {
                 pool.write(|mtr| Roots::set(mtr, Roots::CATALOG, u64::from(second) + 1)).await.unwrap();
             }
             store.second.store(second, Relaxed);
-            note_second(&pool, &mut noted).await.unwrap();
+            log_current_second(&pool, &mut noted).await.unwrap();
             seen.push(told().await.unwrap());
         }
         assert_eq!(seen, [0, 0, 101, 101, 101, 101, 105]);

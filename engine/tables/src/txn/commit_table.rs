@@ -21,7 +21,7 @@ use sextant_pages::mtr::{MiniTxn, PageHandle};
 use sextant_pages::space::{PAGE_TYPE, Roots, page_type};
 use sextant_redo::{Lsn, PAGE_SIZE, PageId};
 
-use super::active::{Active, ActiveSet};
+use super::active::{ActiveSet, ActiveTxn};
 use super::lookaside::Lookaside;
 use super::states::RecentOutcomes;
 use super::{Outcome, Owner, TxId};
@@ -92,7 +92,7 @@ pub(crate) async fn rooted_tree(pool: &BufferPool, slot: usize) -> Result<Tree, 
 
 impl CommitTable {
     /// Opens the commit table on a replica, where a transaction without a commit record may still commit.
-    pub(crate) async fn follow(pool: &BufferPool) -> Result<CommitTable, StorageError> {
+    pub(crate) async fn open_on_replica(pool: &BufferPool) -> Result<CommitTable, StorageError> {
         let table = CommitTable::open(pool).await?;
         // A replica assigns no ids, so it has no recent outcomes to cache.
         let recent = RecentOutcomes::new(1, TxId(u64::MAX));
@@ -119,18 +119,22 @@ impl CommitTable {
     }
 
     /// Returns the next transaction id, which is above all ids assigned by this engine and earlier ones.
-    pub(crate) fn begun(&self) -> u64 {
+    pub(crate) fn next_id(&self) -> u64 {
         self.next.load(Ordering::Relaxed)
     }
 
     /// Returns the next transaction id, after waiting until the outcome of every lower id can be looked up.
-    pub(crate) fn begun_and_known(&self) -> u64 {
+    pub(crate) fn next_id_synchronized(&self) -> u64 {
         let _none_on_its_way = self.handing_out.write();
         self.next.load(Ordering::Acquire)
     }
 
     /// Assigns a new transaction id and registers it as in progress.
-    pub(crate) async fn start(&self, pool: &BufferPool, owner: Owner) -> Result<Arc<Active>, StorageError> {
+    pub(crate) async fn start(
+        &self,
+        pool: &BufferPool,
+        owner: Owner,
+    ) -> Result<Arc<ActiveTxn>, StorageError> {
         loop {
             let next = self.next.load(Ordering::Acquire);
             if next >= self.limit.load(Ordering::Acquire) {
@@ -140,7 +144,7 @@ impl CommitTable {
             let Some(started) = self.take(next) else { continue };
             let id = started.id;
             let page = pool.run(|| self.page_of(pool, id)).await?;
-            let active = Active::new(id, owner, (page, slot_offset(id)));
+            let active = ActiveTxn::new(id, owner, (page, slot_offset(id)));
             self.active.insert(active.clone());
             std::mem::forget(started);
             return Ok(active);
@@ -206,12 +210,12 @@ impl CommitTable {
     }
 
     /// Returns the outcome of a recent transaction from memory, or `None` if a page would have to be read.
-    pub(crate) fn known(&self, id: TxId) -> Option<Outcome> {
+    pub(crate) fn recent_outcome(&self, id: TxId) -> Option<Outcome> {
         self.recent.get(id)
     }
 
     /// Returns the outcome of a transaction from memory, if it is recent or was looked up recently.
-    pub(crate) fn remembered(&self, id: TxId) -> Option<Outcome> {
+    pub(crate) fn cached_outcome(&self, id: TxId) -> Option<Outcome> {
         self.recent.get(id).or_else(|| self.old.get(id))
     }
 
@@ -259,8 +263,8 @@ impl CommitTable {
     pub(crate) async fn commit(
         &self,
         pool: &BufferPool,
-        active: &Active,
-        subs: &[Arc<Active>],
+        active: &ActiveTxn,
+        subs: &[Arc<ActiveTxn>],
         changes_catalog: bool,
     ) -> Result<Lsn, StorageError> {
         // The ids are ascending, and all code that latches several commit table pages does so in that order.
@@ -288,7 +292,7 @@ impl CommitTable {
     }
 
     /// Ends a transaction, and marks it as aborted unless it has a commit record.
-    pub(crate) fn end(&self, active: &Active) {
+    pub(crate) fn end(&self, active: &ActiveTxn) {
         if active.commit_lsn().is_none() {
             self.recent.finish(active.id, Outcome::Aborted);
         }
@@ -300,7 +304,7 @@ impl CommitTable {
 fn link(
     mtr: &mut MiniTxn<'_>,
     top: TxId,
-    subs: &[Arc<Active>],
+    subs: &[Arc<ActiveTxn>],
     mut latched: Option<(PageId, PageHandle)>,
 ) -> Step<()> {
     for sub in subs {

@@ -28,8 +28,8 @@ impl Transaction {
         let mut exports = self.system.exports.0.lock();
         exports.retain(|other| other.pin.strong_count() > 0);
         // The identifier uses the same characters as PostgreSQL's.
-        let name = format!("{:016X}-{:X}", self.behind.max(pin.lsn).0, self.owner.0);
-        exports.push(Exported { name: name.clone(), pin: Arc::downgrade(&pin), behind: self.behind });
+        let name = format!("{:016X}-{:X}", self.visible_lsn.max(pin.lsn).0, self.owner.0);
+        exports.push(Exported { name: name.clone(), pin: Arc::downgrade(&pin), behind: self.visible_lsn });
         drop(exports);
         self.exported.push(pin);
         name
@@ -45,7 +45,7 @@ impl Transaction {
             exported.and_then(|exported| Some((exported.pin.upgrade()?, exported.behind)))
         };
         let Some((pin, behind)) = found else { return false };
-        (self.pin, self.behind) = (Some(pin), behind);
+        (self.pin, self.visible_lsn) = (Some(pin), behind);
         self.observe(behind);
         true
     }

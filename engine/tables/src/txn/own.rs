@@ -7,13 +7,13 @@ use super::TxId;
 
 /// The ids of a transaction and of its subtransactions that are not rolled back. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Own {
+pub(crate) struct OwnTxIds {
     top: Option<TxId>,
     /// The subtransaction ids in ascending order, or `None` if there are none.
     subs: Option<Arc<Vec<TxId>>>,
 }
 
-impl Own {
+impl OwnTxIds {
     /// Whether `id` is this transaction or one of its live subtransactions.
     pub(crate) fn contains(&self, id: TxId) -> bool {
         self.top == Some(id) || self.subs.as_ref().is_some_and(|subs| subs.binary_search(&id).is_ok())
@@ -45,13 +45,13 @@ mod tests {
 
     #[test]
     fn what_was_rolled_back_is_no_longer_ones_own() {
-        let mut own = Own::default();
+        let mut own = OwnTxIds::default();
         assert!(!own.contains(TxId(0)));
         own.begin(TxId(5));
         own.push(TxId(7));
         let before = own.clone();
         own.push(TxId(9));
-        let has = |own: &Own| [5, 6, 7, 9].map(|id| own.contains(TxId(id)));
+        let has = |own: &OwnTxIds| [5, 6, 7, 9].map(|id| own.contains(TxId(id)));
         assert_eq!(has(&own), [true, false, true, true]);
         own.truncate(1);
         assert_eq!(has(&own), [true, false, true, false]);

@@ -16,7 +16,7 @@ const AT_ONCE: u64 = 1 << 14;
 /// Ascending pairs of (LSN, id). All transactions below the id had ended by that LSN, so a snapshot at or above it need not
 /// examine them.
 #[derive(Debug)]
-pub(super) struct Ended(VecDeque<(Lsn, u64)>);
+pub(super) struct XminHistory(VecDeque<(Lsn, u64)>);
 
 /// A snapshot in PostgreSQL's form: `xmin`, `xmax` and the ids in progress between them.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,28 +29,28 @@ pub struct Running {
     pub others: Vec<u64>,
 }
 
-impl Ended {
+impl XminHistory {
     /// Creates the initial state, in which no transaction is running and `first` is the next id.
-    pub(super) fn before(first: u64) -> Ended {
-        Ended(VecDeque::from([(Lsn::ZERO, first)]))
+    pub(super) fn before(first: u64) -> XminHistory {
+        XminHistory(VecDeque::from([(Lsn::ZERO, first)]))
     }
 }
 
 impl TransactionSystem {
     /// Records the id below which all transactions have ended, and discards records that no snapshot needs.
     pub(super) fn note_ended(&self) {
-        let begun = self.commits.begun_and_known();
+        let begun = self.commits.next_id_synchronized();
         let oldest = self.oldest_snapshot().unwrap_or_else(|| self.pool().store().vdl());
         let mut ended = self.ended.lock();
         let Some((mut at, first)) = ended.0.back().copied() else { return };
         let mut next = first;
         while next < begun {
-            match self.commits.known(TxId(next)) {
+            match self.commits.recent_outcome(TxId(next)) {
                 Some(Outcome::InProgress) => break,
                 Some(Outcome::Committed(lsn)) => at = at.max(lsn),
                 Some(Outcome::Aborted) => {}
                 None if self.commits.active.get(TxId(next)).is_some() => break,
-                None => at = at.max(self.unlocked()),
+                None => at = at.max(self.last_unlocked_commit()),
             }
             next += 1;
         }
@@ -64,7 +64,7 @@ impl TransactionSystem {
 
     /// Returns the transactions that a snapshot sees as in progress. Not for use on replicas, which assign no ids.
     pub async fn running(&self, snapshot: &Snapshot) -> Result<Running, TxnError> {
-        let begun = self.commits.begun_and_known();
+        let begun = self.commits.next_id_synchronized();
         let first = {
             let ended = self.ended.lock();
             let known = ended.0.iter().rev().find(|(at, _)| *at <= snapshot.lsn);
@@ -73,9 +73,9 @@ impl TransactionSystem {
         let (mut xmax, mut own, mut others) = (first, None, Vec::new());
         for id in first..begun {
             if id % AT_ONCE == 0 {
-                turn::give_way().await;
+                turn::yield_if_due().await;
             }
-            let outcome = match self.outcome_at_once(TxId(id)) {
+            let outcome = match self.cached_outcome(TxId(id)) {
                 Some(outcome) => outcome,
                 None => self.pool().run(|| self.outcome(TxId(id))).await?,
             };
@@ -98,12 +98,12 @@ impl TransactionSystem {
     /// Returns the outcome of a transaction id, or `None` if it is no longer cached or was never assigned.
     #[must_use]
     pub fn outcome_of(&self, number: u64) -> Option<Outcome> {
-        self.outcome_at_once(TxId(number)).filter(|_| number < self.commits.begun())
+        self.cached_outcome(TxId(number)).filter(|_| number < self.commits.next_id())
     }
 
     /// Returns the next transaction id to be assigned.
     #[must_use]
     pub fn next_id(&self) -> u64 {
-        self.commits.begun()
+        self.commits.next_id()
     }
 }

@@ -7,36 +7,36 @@ use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
 /// Counts the bulk insertions into unique indexes that have started and ended.
 #[derive(Debug, Default)]
-pub(crate) struct Runs {
+pub(crate) struct BulkInserts {
     begun: AtomicU64,
     ended: AtomicU64,
 }
 
 /// A guard for a running bulk insertion, which ends when it is dropped.
-pub(crate) struct Running<'r>(&'r Runs);
+pub(crate) struct BulkInsertGuard<'r>(&'r BulkInserts);
 
 /// The number of bulk insertions that had ended at some moment.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Before(u64);
+pub(crate) struct BulkInsertMark(u64);
 
-impl Runs {
-    pub(crate) fn begin(&self) -> Running<'_> {
+impl BulkInserts {
+    pub(crate) fn begin(&self) -> BulkInsertGuard<'_> {
         self.begun.fetch_add(1, SeqCst);
-        Running(self)
+        BulkInsertGuard(self)
     }
 
     /// Returns a marker for [`Runs::entered_since`]. Call this before checking a key.
-    pub(crate) fn before(&self) -> Before {
-        Before(self.ended.load(SeqCst))
+    pub(crate) fn mark(&self) -> BulkInsertMark {
+        BulkInsertMark(self.ended.load(SeqCst))
     }
 
     /// Whether a bulk insertion may have inserted keys since the marker was taken.
-    pub(crate) fn entered_since(&self, Before(ended): Before) -> bool {
+    pub(crate) fn entered_since(&self, BulkInsertMark(ended): BulkInsertMark) -> bool {
         self.begun.load(SeqCst) != ended
     }
 }
 
-impl Drop for Running<'_> {
+impl Drop for BulkInsertGuard<'_> {
     fn drop(&mut self) {
         self.0.ended.fetch_add(1, SeqCst);
     }
@@ -48,14 +48,14 @@ mod tests {
 
     #[test]
     fn a_run_is_noticed_by_whoever_it_overlaps_with() {
-        let runs = Runs::default();
-        let quiet = runs.before();
+        let runs = BulkInserts::default();
+        let quiet = runs.mark();
         assert!(!runs.entered_since(quiet));
         let run = runs.begin();
         assert!(runs.entered_since(quiet));
-        let during = runs.before();
+        let during = runs.mark();
         drop(run);
         assert!(runs.entered_since(quiet) && runs.entered_since(during));
-        assert!(!runs.entered_since(runs.before()));
+        assert!(!runs.entered_since(runs.mark()));
     }
 }

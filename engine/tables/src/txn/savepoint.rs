@@ -10,13 +10,13 @@
 
 use std::sync::Arc;
 
-use super::active::Active;
+use super::active::ActiveTxn;
 use super::{METRICS, Transaction};
 
 /// The lengths of a transaction's lists at the time a savepoint was set.
 pub(super) struct Savepoint {
     /// The subtransaction that writes use while this is the innermost savepoint.
-    pub(super) id: Option<Arc<Active>>,
+    pub(super) id: Option<Arc<ActiveTxn>>,
     subs: usize,
     locks: usize,
     advisory: usize,

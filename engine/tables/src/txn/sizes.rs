@@ -12,7 +12,7 @@ impl TransactionSystem {
     pub async fn bytes_of(&self, tree: Tree) -> Result<u64, TxnError> {
         let (mut pages, mut next) = (0, None);
         loop {
-            turn::give_way_often().await;
+            turn::yield_if_due_amortized().await;
             let (some, more) = self.pool().run(|| tree.count_pages(self.pool(), next)).await?;
             pages += some;
             next = more;

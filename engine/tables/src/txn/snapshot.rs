@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use sextant_redo::Lsn;
 use sextant_volume::LogStore;
 
-use super::{Own, Tracked};
+use super::{OwnTxIds, SsiHandle};
 
 /// An MVCC snapshot, which determines the rows that a statement sees. It is cheap to clone; keep a clone for as long as anything
 /// reads with it.
@@ -19,11 +19,11 @@ pub struct Snapshot {
     /// The snapshot sees commits at or below this LSN.
     pub lsn: Lsn,
     /// The ids of the snapshot's own transaction, whose writes it also sees.
-    pub(crate) own: Own,
+    pub(crate) own: OwnTxIds,
     /// The snapshot sees its own transaction's writes only from commands below this one.
     pub command: u32,
     /// The SERIALIZABLE transaction whose reads are tracked, if any.
-    pub(crate) tracked: Option<Arc<Tracked>>,
+    pub(crate) tracked: Option<Arc<SsiHandle>>,
     /// Keeps the snapshot registered.
     pub(super) _pin: Arc<Pin>,
 }

@@ -12,16 +12,16 @@ use sextant_pages::buffer::BufferPool;
 use sextant_redo::{Lsn, PageId};
 use tokio::sync::MutexGuard;
 
-use super::ages::Ages;
+use super::ages::SnapshotAges;
 use super::commit_table::CommitTable;
 use super::drops::PendingDrops;
 use super::exported::Exports;
 use super::lock::LockManager;
 use super::moves::Moves;
-use super::running::Ended;
-use super::runs::Runs;
+use super::running::XminHistory;
+use super::runs::BulkInserts;
 use super::snapshot::{Pin, Snapshots};
-use super::ssi::{Serializable, Tracked};
+use super::ssi::{SsiHandle, SsiManager};
 use super::undo::UndoSpace;
 use super::{DatabaseNumber, Followers, Isolation, Owner, SessionLocks, Transaction, TxnError};
 use crate::spill::Spill;
@@ -38,7 +38,7 @@ pub struct TransactionSystem {
     /// The number that identifies this database in lock keys.
     pub(crate) number: DatabaseNumber,
     /// The SSI state. It is per database, because transactions in different databases never read each other's writes.
-    serializable: Arc<Serializable>,
+    serializable: Arc<SsiManager>,
     pub(super) exports: Exports,
 }
 
@@ -51,10 +51,10 @@ pub struct Common {
     snapshots: Arc<Snapshots>,
     /// Maps the number of each open database to its OID.
     pub(super) databases: Mutex<BTreeMap<DatabaseNumber, u32>>,
-    pub(super) ages: Mutex<Ages>,
-    pub(super) ended: Mutex<Ended>,
+    pub(super) ages: Mutex<SnapshotAges>,
+    pub(super) ended: Mutex<XminHistory>,
     unique_gates: Vec<tokio::sync::Mutex<()>>,
-    pub(crate) runs: Runs,
+    pub(crate) runs: BulkInserts,
     pub(crate) moves: Moves,
     hasher: RandomState,
     tables: Mutex<HashMap<PageId, Arc<Shared>>>,
@@ -108,7 +108,7 @@ impl TransactionSystem {
         pool: Arc<BufferPool>,
         spill: Arc<Spill>,
     ) -> Result<Arc<TransactionSystem>, TxnError> {
-        let commits = CommitTable::follow(&pool).await?;
+        let commits = CommitTable::open_on_replica(&pool).await?;
         TransactionSystem::with(pool, spill, commits).await
     }
 
@@ -117,7 +117,7 @@ impl TransactionSystem {
         spill: Arc<Spill>,
         commits: CommitTable,
     ) -> Result<Arc<TransactionSystem>, TxnError> {
-        let ended = Mutex::new(Ended::before(commits.begun()));
+        let ended = Mutex::new(XminHistory::before(commits.next_id()));
         let undo = UndoSpace::open(&pool).await?;
         let drops = PendingDrops::open(&pool).await?;
         let common = Arc::new(Common {
@@ -130,7 +130,7 @@ impl TransactionSystem {
             ages: Mutex::default(),
             ended,
             unique_gates: (0..UNIQUE_GATES).map(|_| tokio::sync::Mutex::new(())).collect(),
-            runs: Runs::default(),
+            runs: BulkInserts::default(),
             moves: Moves::default(),
             hasher: RandomState::new(),
             tables: Mutex::default(),
@@ -145,7 +145,7 @@ impl TransactionSystem {
         Ok(Arc::new(TransactionSystem {
             common,
             number: DatabaseNumber::FIRST,
-            serializable: Serializable::new(),
+            serializable: SsiManager::new(),
             exports: Exports::default(),
         }))
     }
@@ -157,7 +157,7 @@ impl TransactionSystem {
         let number = DatabaseNumber::first_free(|number| databases.contains_key(&number))?;
         databases.insert(number, database);
         drop(databases);
-        let (common, serializable) = (self.common.clone(), Serializable::new());
+        let (common, serializable) = (self.common.clone(), SsiManager::new());
         let exports = Exports::default();
         Some(Arc::new(TransactionSystem { common, number, serializable, exports }))
     }
@@ -227,12 +227,12 @@ impl TransactionSystem {
 
     /// Returns the LSN of the newest commit that has released its locks. A transaction that acquires a lock now is ordered after
     /// it, although it may not be durable yet.
-    pub(super) fn unlocked(&self) -> Lsn {
+    pub(super) fn last_unlocked_commit(&self) -> Lsn {
         Lsn(self.unlocked.load(Ordering::Acquire))
     }
 
     /// Records a commit's LSN. Call this before releasing that transaction's locks.
-    pub(super) fn unlock_behind(&self, commit: Lsn) {
+    pub(super) fn note_unlocked_commit(&self, commit: Lsn) {
         self.unlocked.fetch_max(commit.0, Ordering::Release);
     }
 
@@ -241,7 +241,7 @@ impl TransactionSystem {
     }
 
     /// Takes the snapshot of a serializable transaction and registers the transaction with SSI.
-    pub(super) fn pin_serializable(&self, read_only: bool) -> (Arc<Pin>, Option<Arc<Tracked>>) {
+    pub(super) fn pin_serializable(&self, read_only: bool) -> (Arc<Pin>, Option<Arc<SsiHandle>>) {
         self.serializable.begin(read_only, || {
             let pin = self.pin();
             (pin.lsn, pin)
@@ -252,7 +252,7 @@ impl TransactionSystem {
     pub(super) async fn pin_safe(&self) -> Result<Arc<Pin>, TxnError> {
         let store = self.pool.store();
         loop {
-            let judged = self.serializable.judge(|| {
+            let judged = self.serializable.wait_for_safe_snapshot(|| {
                 let pin = self.pin();
                 (pin.lsn, pin)
             });
@@ -267,7 +267,7 @@ impl TransactionSystem {
     /// Tells SSI that an index is being dropped, so that its reads count as reads of the table. The caller must hold an exclusive
     /// lock on the table.
     pub fn index_goes(&self, index: u32, table: u32) {
-        self.serializable.index_goes(index, table);
+        self.serializable.index_dropped(index, table);
     }
 
     /// Returns the LSN at or below which all commits are visible to every current and future snapshot, here and on replicas.
@@ -311,7 +311,7 @@ impl TransactionSystem {
     }
 
     /// Locks the mutex that serializes unique checks of one key in one index. It is held only during the check.
-    pub(crate) async fn unique_gate(&self, index: u32, key: &[u8]) -> MutexGuard<'_, ()> {
+    pub(crate) async fn lock_unique_key(&self, index: u32, key: &[u8]) -> MutexGuard<'_, ()> {
         let hash = self.hasher.hash_one((index, key));
         self.unique_gates[(hash % UNIQUE_GATES as u64) as usize].lock().await
     }

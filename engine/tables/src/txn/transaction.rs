@@ -9,15 +9,15 @@ use sextant_pages::btree::Tree;
 use sextant_redo::Lsn;
 use sextant_volume::OpenTransaction;
 
-use super::active::{Active, CommitSign};
+use super::active::{ActiveTxn, CommitSign};
 use super::in_flight;
-use super::lock::{Mode, Taken};
+use super::lock::{AcquiredLock, Mode};
 use super::savepoint::Savepoint;
 use super::snapshot::Pin;
-use super::undo::Slot;
+use super::undo::UndoSlot;
 use super::{
-    Attached, Isolation, KeyRange, LockKey, LockWait, METRICS, Own, Owner, RowLock, SessionLocks, Snapshot,
-    TableLock, Tracked, TransactionSystem, TxId, TxnError,
+    Attached, Isolation, KeyRange, LockKey, LockWait, METRICS, OwnTxIds, Owner, RowLock, SessionLocks,
+    Snapshot, SsiHandle, TableLock, TransactionSystem, TxId, TxnError,
 };
 
 /// A transaction of one session. Dropping it rolls it back.
@@ -31,17 +31,17 @@ pub struct Transaction {
     pub(super) session: Option<Arc<SessionLocks>>,
     /// Tells the log that a transaction is open and may commit.
     open: OpenTransaction,
-    active: Option<Arc<Active>>,
+    active: Option<Arc<ActiveTxn>>,
     /// The subtransactions that have written and are not rolled back.
-    pub(super) subs: Vec<Arc<Active>>,
-    pub(super) own: Own,
+    pub(super) subs: Vec<Arc<ActiveTxn>>,
+    pub(super) own: OwnTxIds,
     pub(super) savepoints: Vec<Savepoint>,
     command: u32,
     /// The command number at which the outermost statement began. Changes since then count as that statement's own.
     statement: u32,
     pub(super) pin: Option<Arc<Pin>>,
     /// The LSN up to which the snapshot sees commits, if that is beyond `pin`. See [`Transaction::take_snapshot`].
-    pub(super) behind: Lsn,
+    pub(super) visible_lsn: Lsn,
     /// The snapshots that this transaction has exported.
     pub(super) exported: Vec<Arc<Pin>>,
     /// Whether the transaction holds locks that others may have released, so that it must see their commits.
@@ -49,12 +49,12 @@ pub struct Transaction {
     read_only: bool,
     /// Whether the transaction waits for a safe snapshot (DEFERRABLE).
     deferrable: bool,
-    tracked: Option<Arc<Tracked>>,
+    tracked: Option<Arc<SsiHandle>>,
     /// The lock modes acquired, in acquisition order.
-    pub(super) locks: Vec<Taken>,
+    pub(super) locks: Vec<AcquiredLock>,
     /// The most recently acquired table lock, while it is held. Planning and execution often request the same lock in turn.
     pub(super) last_table: Option<(u32, TableLock)>,
-    undo: Option<Slot>,
+    undo: Option<UndoSlot>,
     /// The newest commit that this transaction depends on or showed to its client. It may not be durable yet.
     observed: Lsn,
     lock_timeout: Option<Duration>,
@@ -88,12 +88,12 @@ impl Transaction {
             open,
             active: None,
             subs: Vec::new(),
-            own: Own::default(),
+            own: OwnTxIds::default(),
             savepoints: Vec::new(),
             command: 0,
             statement: 0,
             pin: None,
-            behind: Lsn::ZERO,
+            visible_lsn: Lsn::ZERO,
             exported: Vec::new(),
             has_locked: false,
             read_only: false,
@@ -180,7 +180,7 @@ impl Transaction {
         Suspended {
             statement: self.statement,
             pin: self.pin.clone(),
-            behind: self.behind,
+            behind: self.visible_lsn,
             successions: self.successions,
         }
     }
@@ -193,7 +193,7 @@ impl Transaction {
         }
         self.statement = suspended.statement;
         self.pin = suspended.pin;
-        self.behind = suspended.behind;
+        self.visible_lsn = suspended.behind;
     }
 
     /// Ends the current statement. Under READ COMMITTED this releases the snapshot, so that an idle transaction does not delay
@@ -209,7 +209,13 @@ impl Transaction {
         let own = self.own.clone();
         let command = self.command;
         let pin = self.pinned().clone();
-        Snapshot { lsn: pin.lsn.max(self.behind), own, command, tracked: self.tracked.clone(), _pin: pin }
+        Snapshot {
+            lsn: pin.lsn.max(self.visible_lsn),
+            own,
+            command,
+            tracked: self.tracked.clone(),
+            _pin: pin,
+        }
     }
 
     /// Returns a snapshot that sees all commits and this transaction's earlier commands, at any isolation level. Constraint checks
@@ -225,7 +231,7 @@ impl Transaction {
     /// write.
     pub fn latest(&mut self) -> Snapshot {
         let snapshot = self.snapshot();
-        let lsn = self.system.unlocked().max(self.system.pool().store().vdl());
+        let lsn = self.system.last_unlocked_commit().max(self.system.pool().store().vdl());
         Snapshot { lsn, tracked: None, ..snapshot }
     }
 
@@ -270,18 +276,18 @@ impl Transaction {
     fn take_snapshot(&mut self) -> Arc<Pin> {
         let pin = self.system.pin();
         let has_locked = self.has_locked || self.session.as_ref().is_some_and(|session| session.has_locked());
-        self.behind = if has_locked { self.system.unlocked() } else { Lsn::ZERO };
-        self.observe(self.behind);
+        self.visible_lsn = if has_locked { self.system.last_unlocked_commit() } else { Lsn::ZERO };
+        self.observe(self.visible_lsn);
         pin
     }
 
     /// Returns the LSN up to which the current statement sees commits.
-    pub(crate) fn seen(&mut self) -> Lsn {
-        self.pinned().lsn.max(self.behind)
+    pub(crate) fn snapshot_lsn(&mut self) -> Lsn {
+        self.pinned().lsn.max(self.visible_lsn)
     }
 
     /// Returns the ids of this transaction and its live subtransactions.
-    pub(crate) fn own(&self) -> &Own {
+    pub(crate) fn own(&self) -> &OwnTxIds {
         &self.own
     }
 
@@ -376,7 +382,7 @@ impl Transaction {
     }
 
     /// Returns the undo page to append to, and acquires one if necessary.
-    pub(crate) async fn undo_slot(&mut self) -> Result<&Slot, TxnError> {
+    pub(crate) async fn undo_slot(&mut self) -> Result<&UndoSlot, TxnError> {
         if self.undo.is_none() {
             self.undo = Some(self.system.undo.take(self.system.pool()).await?);
         }
@@ -393,7 +399,7 @@ impl Transaction {
     async fn lock(&mut self, key: LockKey, mode: Mode, wait: LockWait) -> Result<(), TxnError> {
         let gained = self.system.locks.acquire(self.owner, key, mode, wait, self.lock_timeout).await?;
         if let Some(before) = gained {
-            self.locks.push(Taken { key, before });
+            self.locks.push(AcquiredLock { key, before });
         }
         Ok(())
     }
@@ -403,9 +409,9 @@ impl Transaction {
         if self.last_table == Some((oid, lock)) {
             return Ok(());
         }
-        let unlocked = self.system.unlocked();
+        let unlocked = self.system.last_unlocked_commit();
         self.lock(LockKey::table(self.system.number, oid), lock.into(), wait).await?;
-        self.has_locked |= lock != TableLock::AccessShare || self.system.unlocked() != unlocked;
+        self.has_locked |= lock != TableLock::AccessShare || self.system.last_unlocked_commit() != unlocked;
         self.last_table = Some((oid, lock));
         Ok(())
     }
@@ -442,7 +448,7 @@ impl Transaction {
     }
 
     /// Whether the transaction holds a lock on this row.
-    pub(crate) fn has_row(&self, table: u32, row: u64) -> bool {
+    pub(crate) fn has_row_lock(&self, table: u32, row: u64) -> bool {
         let key = LockKey::row(self.system.number, table, row);
         self.locks.iter().rev().any(|taken| taken.key == key)
     }
@@ -577,7 +583,7 @@ impl Transaction {
         }
         let commit = self.active.as_ref().and_then(|a| a.commit_lsn());
         if let Some(lsn) = commit {
-            system.unlock_behind(lsn);
+            system.note_unlocked_commit(lsn);
         }
         // This precedes waking the waiters, because they must see the new catalog.
         for mut attached in self.attached.drain(..) {

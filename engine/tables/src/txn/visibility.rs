@@ -14,7 +14,7 @@ use super::{Outcome, Snapshot, TransactionSystem, TxId};
 
 /// The newest version of a row that is not rolled back.
 #[derive(Debug)]
-pub(crate) struct Current<'a> {
+pub(crate) struct CurrentVersion<'a> {
     pub(crate) header: Header,
     /// The status of the version's transaction: committed or in progress.
     pub(crate) outcome: Outcome,
@@ -24,11 +24,11 @@ pub(crate) struct Current<'a> {
 
 /// The result of a visibility check of one row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Sight {
+pub(crate) struct VisibilityResult {
     /// The header of the visible version, or `None` if the row is deleted or does not exist in the snapshot.
-    pub(crate) seen: Option<Header>,
+    pub(crate) visible: Option<Header>,
     /// The concurrent transaction that wrote the oldest version which the snapshot skipped. SSI records a conflict with it.
-    pub(crate) missed: Option<TxId>,
+    pub(crate) skipped_writer: Option<TxId>,
 }
 
 impl TransactionSystem {
@@ -38,7 +38,7 @@ impl TransactionSystem {
     }
 
     /// Whether the snapshot sees a version whose transaction has the given outcome.
-    pub(crate) fn decide(snapshot: &Snapshot, header: &Header, outcome: Outcome) -> bool {
+    pub(crate) fn is_visible(snapshot: &Snapshot, header: &Header, outcome: Outcome) -> bool {
         match outcome {
             Outcome::Committed(lsn) => lsn <= snapshot.lsn,
             Outcome::InProgress | Outcome::Aborted => {
@@ -48,19 +48,19 @@ impl TransactionSystem {
     }
 
     /// Returns the commit status of a transaction, if it is known without reading a page.
-    pub(crate) fn outcome_at_once(&self, id: TxId) -> Option<Outcome> {
-        self.commits.remembered(id)
+    pub(crate) fn cached_outcome(&self, id: TxId) -> Option<Outcome> {
+        self.commits.cached_outcome(id)
     }
 
     /// Whether the snapshot sees this version, or `None` if that cannot be determined without reading a page.
-    pub(crate) fn sees_at_once(&self, snapshot: &Snapshot, header: &Header) -> Option<bool> {
-        let outcome = self.commits.known(header.txid)?;
-        Some(Self::decide(snapshot, header, outcome))
+    pub(crate) fn cached_visibility(&self, snapshot: &Snapshot, header: &Header) -> Option<bool> {
+        let outcome = self.commits.recent_outcome(header.txid)?;
+        Some(Self::is_visible(snapshot, header, outcome))
     }
 
     /// Replaces `row` with the bytes of the previous version and returns its header. Returns `None` if there is no previous
     /// version.
-    pub(crate) fn older(
+    pub(crate) fn previous_version(
         &self,
         tree: &Tree,
         row_id: u64,
@@ -89,36 +89,44 @@ impl TransactionSystem {
         row_id: u64,
         value: &[u8],
         out: &mut Vec<u8>,
-    ) -> Step<Sight> {
+    ) -> Step<VisibilityResult> {
         let (mut header, row) = split(tree, value)?;
         out.clear();
         out.extend_from_slice(row);
         let mut missed = None;
         loop {
             let outcome = self.outcome(header.txid)?;
-            if Self::decide(snapshot, &header, outcome) {
-                return Ok(Sight { seen: (!header.deleted).then_some(header), missed });
+            if Self::is_visible(snapshot, &header, outcome) {
+                return Ok(VisibilityResult {
+                    visible: (!header.deleted).then_some(header),
+                    skipped_writer: missed,
+                });
             }
             if outcome != Outcome::Aborted && !snapshot.own.contains(header.txid) {
                 missed = Some(header.txid);
             }
-            match self.older(tree, row_id, &header, out)? {
+            match self.previous_version(tree, row_id, &header, out)? {
                 Some(older) => header = older,
-                None => return Ok(Sight { seen: None, missed }),
+                None => return Ok(VisibilityResult { visible: None, skipped_writer: missed }),
             }
         }
     }
 
     /// Returns the newest version that is not rolled back, or `None` if the row's insertion was rolled back.
-    pub(crate) fn current<'a>(&self, tree: &Tree, row_id: u64, value: &'a [u8]) -> Step<Option<Current<'a>>> {
+    pub(crate) fn current<'a>(
+        &self,
+        tree: &Tree,
+        row_id: u64,
+        value: &'a [u8],
+    ) -> Step<Option<CurrentVersion<'a>>> {
         let (mut header, bytes) = split(tree, value)?;
         let mut row = Cow::Borrowed(bytes);
         loop {
             let outcome = self.outcome(header.txid)?;
             if outcome != Outcome::Aborted {
-                return Ok(Some(Current { header, outcome, row }));
+                return Ok(Some(CurrentVersion { header, outcome, row }));
             }
-            match self.older(tree, row_id, &header, row.to_mut())? {
+            match self.previous_version(tree, row_id, &header, row.to_mut())? {
                 Some(older) => header = older,
                 None => return Ok(None),
             }
@@ -141,7 +149,7 @@ impl TransactionSystem {
             if outcome != Outcome::Aborted && !f(&header, outcome, &row)? {
                 return Ok(());
             }
-            match self.older(tree, row_id, &header, &mut row)? {
+            match self.previous_version(tree, row_id, &header, &mut row)? {
                 Some(older) => header = older,
                 None => return Ok(()),
             }

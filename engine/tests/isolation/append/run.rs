@@ -11,7 +11,7 @@ use tokio_postgres::{Client, SimpleQueryMessage};
 
 use super::check::check;
 use super::history::{End, Key, Level, Op, Txn, Value};
-use crate::player::Stage;
+use crate::player::TestServer;
 
 const CLIENTS: u64 = 16;
 /// The number of transactions that use the same few lists before the workload moves on to others.
@@ -23,7 +23,7 @@ const SILENCE: Duration = Duration::from_secs(60);
 /// The state shared by the clients.
 struct Run {
     /// The number of engines killed so far, and the current engine.
-    stage: RwLock<(u64, Arc<Stage>)>,
+    stage: RwLock<(u64, Arc<TestServer>)>,
     /// The number of kills. A commit acknowledged after this count has passed its engine's may be lost.
     kills: AtomicU64,
     clock: AtomicU64,
@@ -177,7 +177,7 @@ fn total() -> u64 {
 }
 
 async fn run(level: &'static str, kills: u64) -> Vec<Txn> {
-    let stage = Stage::open().await;
+    let stage = TestServer::open().await;
     let total = total();
     let lists = total / WINDOW + LISTS_AT_ONCE;
     let setup = stage.connect().await;

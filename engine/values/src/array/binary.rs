@@ -16,12 +16,12 @@ pub(crate) fn encode(array: &Array, out: &mut BytesMut) {
         out.put_i32(dim.lower);
     }
     for item in &array.items {
-        put_field(item, array.element, out);
+        put_length_prefixed(item, array.element, out);
     }
 }
 
 /// Appends a 32-bit length followed by the value in binary format. NULL is the length -1 alone.
-pub(crate) fn put_field(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
+pub(crate) fn put_length_prefixed(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
     let start = out.len();
     out.put_i32(-1);
     if !datum.is_null() {

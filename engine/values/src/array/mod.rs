@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crate::{Collation, Datum, SqlError, SqlResult, SqlType, compare, sqlstate};
 
-pub(crate) use binary::{decode, encode, put_field};
+pub(crate) use binary::{decode, encode, put_length_prefixed};
 pub(crate) use text::{parse, parse_vector, write, write_vector};
 
 /// The maximum number of array dimensions.

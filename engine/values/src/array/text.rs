@@ -190,11 +190,11 @@ impl Reader<'_> {
             }
         }
         self.rest = &self.rest[1..];
-        self.note(depth, count)
+        self.check_subarray_length(depth, count)
     }
 
     /// Records the length of a sub-array and checks that all sub-arrays at this depth have the same length.
-    fn note(&mut self, depth: usize, count: usize) -> SqlResult<()> {
+    fn check_subarray_length(&mut self, depth: usize, count: usize) -> SqlResult<()> {
         if self.lens.len() <= depth {
             self.lens.resize(depth + 1, usize::MAX);
         }

@@ -8,7 +8,7 @@ use icu_locale_core::Locale;
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// Maps ICU's legacy keywords to Unicode extension keys.
-const OLDER: [(&str, &str); 9] = [
+const LEGACY_KEYWORDS: [(&str, &str); 9] = [
     ("collation", "co"),
     ("colstrength", "ks"),
     ("colalternate", "ka"),
@@ -21,7 +21,7 @@ const OLDER: [(&str, &str); 9] = [
 ];
 
 /// Maps ICU's legacy keyword values to Unicode extension values.
-const OLDER_VALUES: [(&str, &str); 14] = [
+const LEGACY_VALUES: [(&str, &str); 14] = [
     ("phonebook", "phonebk"),
     ("dictionary", "dict"),
     ("traditional", "trad"),
@@ -66,7 +66,7 @@ fn tag(name: &str) -> String {
     for (n, keyword) in keywords.split(';').filter(|keyword| !keyword.trim().is_empty()).enumerate() {
         let (key, value) = keyword.split_once('=').unwrap_or((keyword, "true"));
         tag += if n == 0 && !tag.contains("-u-") { "-u-" } else { "-" };
-        tag += &format!("{}-{}", known(&OLDER, key), known(&OLDER_VALUES, value));
+        tag += &format!("{}-{}", known(&LEGACY_KEYWORDS, key), known(&LEGACY_VALUES, value));
     }
     tag
 }

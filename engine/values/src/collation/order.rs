@@ -33,7 +33,7 @@ struct Rules {
 /// The loaded rules, indexed by `TextOrder` number minus one. Entries are never removed, because types refer to them by number.
 static RULES: [OnceLock<Rules>; ORDERS_MAX] = [const { OnceLock::new() }; ORDERS_MAX];
 /// The loaded orders, keyed by locale and the deterministic flag.
-static MADE: LazyLock<Mutex<HashMap<(String, bool), TextOrder>>> = LazyLock::new(Mutex::default);
+static LOADED_ORDERS: LazyLock<Mutex<HashMap<(String, bool), TextOrder>>> = LazyLock::new(Mutex::default);
 
 impl TextOrder {
     /// Byte order, which for UTF-8 equals code point order.
@@ -47,7 +47,7 @@ impl TextOrder {
     /// # Errors
     /// 22023 for an invalid locale, 0A000 for a locale with an unsupported option.
     pub fn icu(name: &str, deterministic: bool) -> SqlResult<TextOrder> {
-        let mut made = MADE.lock();
+        let mut made = LOADED_ORDERS.lock();
         let key = (name.to_owned(), deterministic);
         if let Some(order) = made.get(&key) {
             return Ok(*order);

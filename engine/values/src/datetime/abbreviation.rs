@@ -41,7 +41,7 @@ const ABBREVIATIONS: &[(i32, &str)] = &[
 ];
 
 /// Abbreviations whose offset has changed over time, each with the tz database zone that defines the offset.
-const OF_ZONES: &[(&str, &str)] = &[
+const ZONE_ABBREVIATIONS: &[(&str, &str)] = &[
     ("America/Argentina/Buenos_Aires", "art arst"),
     ("America/Asuncion", "pyt"),
     ("America/Caracas", "vet"),
@@ -81,12 +81,12 @@ const OF_ZONES: &[(&str, &str)] = &[
 ];
 
 /// The entries of [`ABBREVIATIONS`] that denote daylight saving time.
-const OF_SUMMER: &str = "acdt acsst adt aedt aesst akdt almst awsst azost bdst brst bst cadt cdt cest cetdst chadt clst edt eest \
+const DST_ABBREVIATIONS: &str = "acdt acsst adt aedt aesst akdt almst awsst azost bdst brst bst cadt cdt cest cetdst chadt clst edt eest \
                          eetdst egst fjst fnst idt kdt kgst mdt mest mesz metdst msd must ndt nzdt pdt pkst pmdt pyst sadt ulast \
                          uyst uzst wadt wdt wetdst wgst yekst";
 
 /// The definition of a time zone abbreviation.
-pub(super) enum Meaning {
+pub(super) enum AbbreviationDefinition {
     /// A fixed offset, in seconds east of UTC.
     Offset(i32),
     /// The offset is whatever the abbreviation means in this tz database zone.
@@ -94,20 +94,25 @@ pub(super) enum Meaning {
 }
 
 /// Looks up a lowercase abbreviation.
-pub(super) fn meaning_of(abbreviation: &str) -> Option<Meaning> {
+pub(super) fn lookup_abbreviation(abbreviation: &str) -> Option<AbbreviationDefinition> {
     let has = |names: &str| names.split(' ').any(|name| name == abbreviation);
     let fixed = ABBREVIATIONS.iter().find(|(_, names)| has(names));
-    let of_zone = || OF_ZONES.iter().find(|(_, names)| has(names));
-    fixed.map(|(offset, _)| Meaning::Offset(*offset)).or_else(|| of_zone().map(|(zone, _)| Meaning::Of(zone)))
+    let of_zone = || ZONE_ABBREVIATIONS.iter().find(|(_, names)| has(names));
+    fixed
+        .map(|(offset, _)| AbbreviationDefinition::Offset(*offset))
+        .or_else(|| of_zone().map(|(zone, _)| AbbreviationDefinition::Of(zone)))
 }
 
 /// Iterates over all abbreviations, in lowercase.
 pub(super) fn all() -> impl Iterator<Item = &'static str> {
-    let lists = ABBREVIATIONS.iter().map(|(_, names)| *names).chain(OF_ZONES.iter().map(|(_, names)| *names));
+    let lists = ABBREVIATIONS
+        .iter()
+        .map(|(_, names)| *names)
+        .chain(ZONE_ABBREVIATIONS.iter().map(|(_, names)| *names));
     lists.flat_map(|names| names.split(' '))
 }
 
 /// Whether a fixed-offset abbreviation denotes daylight saving time. The match is case-insensitive.
-pub(super) fn is_of_summer(abbreviation: &str) -> bool {
-    OF_SUMMER.split(' ').any(|name| name.eq_ignore_ascii_case(abbreviation))
+pub(super) fn is_dst_abbreviation(abbreviation: &str) -> bool {
+    DST_ABBREVIATIONS.split(' ').any(|name| name.eq_ignore_ascii_case(abbreviation))
 }

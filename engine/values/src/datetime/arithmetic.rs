@@ -9,7 +9,7 @@ fn out_of_range() -> SqlError {
 }
 
 /// Adds an interval to a timestamp. Months are added first, and the day is clamped to the end of the resulting month.
-pub(crate) fn plus(us: i64, by: Interval) -> SqlResult<i64> {
+pub(crate) fn timestamp_plus_interval(us: i64, by: Interval) -> SqlResult<i64> {
     if is_infinite(us) {
         return Ok(us);
     }
@@ -25,18 +25,18 @@ pub(crate) fn plus(us: i64, by: Interval) -> SqlResult<i64> {
 
 /// Adds an interval to a timestamptz. Months and days are added in the local time of `zone`, so adding a day keeps the time of
 /// day.
-pub(crate) fn plus_in_zone(utc: i64, by: Interval, zone: &TimeZone) -> SqlResult<i64> {
+pub(crate) fn timestamptz_plus_interval(utc: i64, by: Interval, zone: &TimeZone) -> SqlResult<i64> {
     let mut utc = utc;
     for step in [Interval { days: 0, micros: 0, ..by }, Interval { months: 0, micros: 0, ..by }] {
         if step != Interval::default() {
-            utc = zone.to_utc(plus(zone.to_local(utc), step)?);
+            utc = zone.to_utc(timestamp_plus_interval(zone.to_local(utc), step)?);
         }
     }
-    plus(utc, Interval::of_micros(by.micros))
+    timestamp_plus_interval(utc, Interval::of_micros(by.micros))
 }
 
 /// Subtracts timestamp `b` from `a`. The result has whole 24-hour periods as days.
-pub(crate) fn minus(a: i64, b: i64) -> SqlResult<Interval> {
+pub(crate) fn timestamp_difference(a: i64, b: i64) -> SqlResult<Interval> {
     if is_infinite(a) || is_infinite(b) {
         let message = "cannot subtract infinite timestamps";
         return Err(SqlError::new(sqlstate::DATETIME_OVERFLOW, message));
@@ -52,7 +52,7 @@ pub(crate) fn time_plus(time: i64, micros: i64) -> i64 {
 
 /// Combines a date and a time of day into a timestamp.
 pub(crate) fn date_plus_time(date: i32, time: i64) -> SqlResult<i64> {
-    match super::midnight(date)? {
+    match super::date_to_timestamp(date)? {
         us if is_infinite(us) => Ok(us),
         us => us.checked_add(time).ok_or_else(out_of_range).and_then(checked_timestamp),
     }
@@ -83,7 +83,7 @@ pub fn age(a: i64, b: i64) -> Interval {
 
 /// Implements `date_bin`: returns the start of the bin that contains the timestamp, for bins of length `stride` aligned at
 /// `origin`.
-pub(crate) fn bin(stride: Interval, us: i64, origin: i64) -> SqlResult<i64> {
+pub(crate) fn date_bin(stride: Interval, us: i64, origin: i64) -> SqlResult<i64> {
     if is_infinite(us) {
         return Ok(us);
     }
@@ -96,7 +96,7 @@ pub(crate) fn bin(stride: Interval, us: i64, origin: i64) -> SqlResult<i64> {
             "timestamps cannot be binned into intervals containing months or years",
         ));
     }
-    let stride = i64::try_from(stride.span()).map_err(|_| super::interval::out_of_range())?;
+    let stride = i64::try_from(stride.total_micros()).map_err(|_| super::interval::out_of_range())?;
     if stride <= 0 {
         return Err(SqlError::new(sqlstate::DATETIME_OVERFLOW, "stride must be greater than zero"));
     }

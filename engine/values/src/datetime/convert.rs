@@ -4,7 +4,7 @@ use super::{TimeTz, TimeZone, USECS_PER_DAY, checked_timestamp, is_infinite};
 use crate::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 /// Converts a date to the timestamp of its midnight.
-pub(crate) fn midnight(date: i32) -> SqlResult<i64> {
+pub(crate) fn date_to_timestamp(date: i32) -> SqlResult<i64> {
     match date {
         i32::MAX => Ok(i64::MAX),
         i32::MIN => Ok(i64::MIN),
@@ -29,10 +29,10 @@ fn time_of(us: i64) -> Datum {
 }
 
 /// Casts a date/time value to another date/time type. Returns the value unchanged if there is no such cast.
-pub(crate) fn convert(value: &Datum, to: SqlType, zone: &TimeZone) -> SqlResult<Datum> {
+pub(crate) fn cast_datetime(value: &Datum, to: SqlType, zone: &TimeZone) -> SqlResult<Datum> {
     Ok(match (value, to.oid) {
-        (Datum::Date(d), oids::TIMESTAMP) => Datum::Timestamp(midnight(*d)?),
-        (Datum::Date(d), oids::TIMESTAMPTZ) => Datum::TimestampTz(zone.to_utc(midnight(*d)?)),
+        (Datum::Date(d), oids::TIMESTAMP) => Datum::Timestamp(date_to_timestamp(*d)?),
+        (Datum::Date(d), oids::TIMESTAMPTZ) => Datum::TimestampTz(zone.to_utc(date_to_timestamp(*d)?)),
         (Datum::Timestamp(t), oids::TIMESTAMPTZ) => Datum::TimestampTz(zone.to_utc(*t)),
         (Datum::Timestamp(t), oids::DATE) => day(*t),
         (Datum::Timestamp(t), oids::TIME) => time_of(*t),

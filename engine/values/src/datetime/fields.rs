@@ -2,7 +2,7 @@
 //!
 //! An unlabeled number is interpreted by its length, by the fields seen so far, and by the field order in `DateStyle`.
 
-use super::abbreviation::{self, Meaning};
+use super::abbreviation::{self, AbbreviationDefinition};
 use super::calendar::{days_in_month, make_date};
 use super::token::Kind;
 use super::{TimeZone, USECS_PER_DAY};
@@ -10,7 +10,7 @@ use crate::{DateOrder, SqlError, SqlResult};
 
 /// The reason why a date/time literal is invalid. The input text is added when the error is reported.
 #[derive(Debug)]
-pub(super) enum Fault {
+pub(super) enum DateTimeParseError {
     Syntax,
     /// A field is out of range, possibly because day and month are swapped.
     Order,
@@ -19,7 +19,7 @@ pub(super) enum Fault {
     Other(SqlError),
 }
 
-type Read<T> = Result<T, Fault>;
+type Read<T> = Result<T, DateTimeParseError>;
 
 /// The time zone specified in a literal.
 #[derive(Debug)]
@@ -40,7 +40,7 @@ type Relative = i64;
 
 /// A special input value that overrides all other fields.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(super) enum Named {
+pub(super) enum SpecialValue {
     Epoch,
     Infinity,
     MinusInfinity,
@@ -54,7 +54,7 @@ pub(super) struct Fields {
     /// The date in days since 2000-01-01, if it was given as a Julian day or a day of the year.
     whole_day: Option<i64>,
     pub(super) relative: Option<Relative>,
-    pub(super) named: Option<Named>,
+    pub(super) named: Option<SpecialValue>,
     /// Whether the input contains `now`.
     pub(super) now: bool,
     time: Option<i64>,
@@ -67,13 +67,13 @@ pub(super) struct Fields {
     label: Option<Label>,
     order: DateOrder,
     /// Whether the input is a time of day, so that bare numbers are not date fields.
-    of_day: bool,
+    is_time_only: bool,
 }
 
 impl Fields {
     /// Decodes the tokens of a date or timestamp. With `of_day`, decodes a time of day, which may be preceded by a date.
     pub(super) fn read(tokens: &[(Kind, &str)], order: DateOrder, of_day: bool) -> Read<Fields> {
-        let mut fields = Fields { order, of_day, ..Fields::default() };
+        let mut fields = Fields { order, is_time_only: of_day, ..Fields::default() };
         for (n, &(kind, text)) in tokens.iter().enumerate() {
             match kind {
                 Kind::Number => fields.number(text)?,
@@ -86,7 +86,7 @@ impl Fields {
                 Kind::Date => fields.date(text)?,
                 Kind::Time => {
                     if fields.label.take() == Some(Label::Julian) {
-                        return Err(Fault::Syntax);
+                        return Err(DateTimeParseError::Syntax);
                     }
                     let time = clock(text)?;
                     set(&mut fields.time, time)?;
@@ -98,16 +98,16 @@ impl Fields {
                 Kind::Word => fields.word(text)?,
             }
         }
-        if fields.label.is_some() { Err(Fault::Syntax) } else { Ok(fields) }
+        if fields.label.is_some() { Err(DateTimeParseError::Syntax) } else { Ok(fields) }
     }
 
     /// Whether the remaining tokens can no longer be part of a date.
     fn has_date(&self) -> bool {
-        self.of_day || self.names_day()
+        self.is_time_only || self.has_complete_date()
     }
 
     /// Whether the input specifies a complete date.
-    pub(super) fn names_day(&self) -> bool {
+    pub(super) fn has_complete_date(&self) -> bool {
         let parts = self.year.is_some() && self.month.is_some() && self.day.is_some();
         parts || self.whole_day.is_some() || self.relative.is_some()
     }
@@ -119,10 +119,10 @@ impl Fields {
     }
 
     fn word(&mut self, word: &str) -> Read<()> {
-        match abbreviation::meaning_of(word) {
-            Some(Meaning::Offset(offset)) => return set(&mut self.zone, Zone::Offset(offset)),
-            Some(Meaning::Of(_)) => {
-                let zone = TimeZone::abbreviated(word).ok_or(Fault::Syntax)?;
+        match abbreviation::lookup_abbreviation(word) {
+            Some(AbbreviationDefinition::Offset(offset)) => return set(&mut self.zone, Zone::Offset(offset)),
+            Some(AbbreviationDefinition::Of(_)) => {
+                let zone = TimeZone::abbreviated(word).ok_or(DateTimeParseError::Syntax)?;
                 return set(&mut self.zone, Zone::Named(zone));
             }
             None => {}
@@ -139,9 +139,9 @@ impl Fields {
                 set(&mut self.time, 0)?;
                 return set(&mut self.relative, 0);
             }
-            "epoch" => return set(&mut self.named, Named::Epoch),
-            "infinity" | "+infinity" => return set(&mut self.named, Named::Infinity),
-            "-infinity" => return set(&mut self.named, Named::MinusInfinity),
+            "epoch" => return set(&mut self.named, SpecialValue::Epoch),
+            "infinity" | "+infinity" => return set(&mut self.named, SpecialValue::Infinity),
+            "-infinity" => return set(&mut self.named, SpecialValue::MinusInfinity),
             "t" if self.has_date() => return set(&mut self.label, Label::Time),
             "j" | "jd" | "julian" => return set(&mut self.label, Label::Julian),
             "at" | "on" => return Ok(()),
@@ -151,7 +151,7 @@ impl Fields {
             return self.text_month(month);
         }
         if !is_weekday(word) || std::mem::replace(&mut self.weekday, true) {
-            return Err(Fault::Syntax);
+            return Err(DateTimeParseError::Syntax);
         }
         Ok(())
     }
@@ -168,12 +168,12 @@ impl Fields {
     /// Decodes a zone name (`America/New_York`) or a concatenated time with an offset (`101500-02`).
     fn joined_zone(&mut self, text: &str) -> Read<()> {
         if self.label.take().is_some() || text.starts_with(|c: char| c.is_ascii_digit()) {
-            let (time, _) = text.split_once('-').ok_or(Fault::Syntax)?;
+            let (time, _) = text.split_once('-').ok_or(DateTimeParseError::Syntax)?;
             let offset = displacement(&text[time.len()..])?;
             set(&mut self.zone, Zone::Offset(offset))?;
             return self.run_together(time);
         }
-        let zone = TimeZone::find(text).ok_or_else(|| Fault::Other(TimeZone::unknown(text)))?;
+        let zone = TimeZone::find(text).ok_or_else(|| DateTimeParseError::Other(TimeZone::unknown(text)))?;
         set(&mut self.zone, Zone::Named(zone))
     }
 
@@ -182,12 +182,12 @@ impl Fields {
         let parts = || text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|part| !part.is_empty());
         // Decode month names first, because they determine what the numbers mean.
         for word in parts().filter(|part| part.starts_with(|c: char| c.is_ascii_alphabetic())) {
-            self.text_month(month_of(word).ok_or(Fault::Syntax)?)?;
+            self.text_month(month_of(word).ok_or(DateTimeParseError::Syntax)?)?;
         }
         for number in parts().filter(|part| part.starts_with(|c: char| c.is_ascii_digit())) {
             self.part(number)?;
         }
-        if self.names_day() { Ok(()) } else { Err(Fault::Syntax) }
+        if self.has_complete_date() { Ok(()) } else { Err(DateTimeParseError::Syntax) }
     }
 
     fn number(&mut self, text: &str) -> Read<()> {
@@ -196,10 +196,11 @@ impl Fields {
             Some(Label::Julian) => {
                 let (day, fraction) = text.split_once('.').unwrap_or((text, ""));
                 if !fraction.is_empty() {
-                    let part: f64 = format!("0.{fraction}").parse().map_err(|_| Fault::Syntax)?;
+                    let part: f64 =
+                        format!("0.{fraction}").parse().map_err(|_| DateTimeParseError::Syntax)?;
                     set(&mut self.time, (part * USECS_PER_DAY as f64) as i64)?;
                 }
-                let day: i64 = day.parse().map_err(|_| Fault::Syntax)?;
+                let day: i64 = day.parse().map_err(|_| DateTimeParseError::Syntax)?;
                 // 2000-01-01 is Julian day 2451545.
                 return set(&mut self.whole_day, day.saturating_sub(2_451_545));
             }
@@ -218,7 +219,7 @@ impl Fields {
     /// Decodes a concatenated date (`20240701`, `240701`) or, after the date, a concatenated time (`101500`, `1015`).
     fn run_together(&mut self, text: &str) -> Read<()> {
         let (digits, fraction) = text.split_once('.').unwrap_or((text, ""));
-        let number = |part: &str| part.parse::<u32>().map_err(|_| Fault::Syntax);
+        let number = |part: &str| part.parse::<u32>().map_err(|_| DateTimeParseError::Syntax);
         if !self.has_date() && digits.len() >= 6 && fraction.is_empty() {
             let (year, rest) = digits.split_at(digits.len() - 4);
             set(&mut self.year, i64::from(number(year)?))?;
@@ -229,7 +230,7 @@ impl Fields {
         let seconds = match digits.len() {
             4 => 0,
             6 => number(&digits[4..])?,
-            _ => return Err(Fault::Syntax),
+            _ => return Err(DateTimeParseError::Syntax),
         };
         let time = time_of_day(number(&digits[..2])?, number(&digits[2..4])?, seconds, fraction)?;
         set(&mut self.time, time)
@@ -237,15 +238,16 @@ impl Fields {
 
     /// Decodes one numeric date field. Its position and length determine which field it is.
     fn part(&mut self, text: &str) -> Read<()> {
-        let number: u32 =
-            text.parse().map_err(|_| if text.len() > 9 { Fault::Range } else { Fault::Syntax })?;
+        let number: u32 = text.parse().map_err(|_| {
+            if text.len() > 9 { DateTimeParseError::Range } else { DateTimeParseError::Syntax }
+        })?;
         let long = text.len() >= 3;
         match (self.year, self.month, self.day) {
             (Some(year), None, None) if text.len() == 3 => {
-                let first = make_date(year, 1, 1).ok_or(Fault::Range)?;
+                let first = make_date(year, 1, 1).ok_or(DateTimeParseError::Range)?;
                 let last = 337 + days_in_month(year, 2);
                 if !(1..=last).contains(&number) {
-                    return Err(Fault::Range);
+                    return Err(DateTimeParseError::Range);
                 }
                 self.whole_day = Some(i64::from(first) + i64::from(number) - 1);
             }
@@ -278,18 +280,18 @@ impl Fields {
             return Ok(days);
         }
         let (Some(year), Some(month), Some(day)) = (self.year, self.month, self.day) else {
-            return Err(Fault::Syntax);
+            return Err(DateTimeParseError::Syntax);
         };
         let year = match (self.before_christ, self.short_year) {
-            (_, _) if year == 0 && !self.short_year => return Err(Fault::Range),
+            (_, _) if year == 0 && !self.short_year => return Err(DateTimeParseError::Range),
             (Some(true), _) => 1 - year,
             (None, true) => year + if year < 70 { 2000 } else { 1900 },
             _ => year,
         };
         if !(1..=12).contains(&month) || !(1..=31).contains(&day) {
-            return Err(Fault::Order);
+            return Err(DateTimeParseError::Order);
         }
-        make_date(year, month, day).map(i64::from).ok_or(Fault::Range)
+        make_date(year, month, day).map(i64::from).ok_or(DateTimeParseError::Range)
     }
 
     /// Whether the input specifies a time of day.
@@ -303,7 +305,7 @@ impl Fields {
         const HOUR: i64 = USECS_PER_DAY / 24;
         let time = self.time.unwrap_or(0);
         match self.afternoon {
-            Some(_) if time >= NOON + HOUR => Err(Fault::Range),
+            Some(_) if time >= NOON + HOUR => Err(DateTimeParseError::Range),
             Some(false) if time >= NOON => Ok(time - NOON),
             Some(true) if time < NOON => Ok(time + NOON),
             _ => Ok(time),
@@ -317,7 +319,7 @@ fn is_letter(c: char) -> bool {
 
 /// Sets a field. Specifying a field twice is a syntax error.
 fn set<T>(field: &mut Option<T>, value: T) -> Read<()> {
-    if field.replace(value).is_some() { Err(Fault::Syntax) } else { Ok(()) }
+    if field.replace(value).is_some() { Err(DateTimeParseError::Syntax) } else { Ok(()) }
 }
 
 pub(super) fn month_of(word: &str) -> Option<u32> {
@@ -353,24 +355,25 @@ fn clock(text: &str) -> Read<i64> {
     let mut parts = [0; 3];
     let mut given = 0;
     for part in text.split(':') {
-        *parts.get_mut(given).ok_or(Fault::Syntax)? = part.parse().map_err(|_| Fault::Syntax)?;
+        *parts.get_mut(given).ok_or(DateTimeParseError::Syntax)? =
+            part.parse().map_err(|_| DateTimeParseError::Syntax)?;
         given += 1;
     }
     if given < 2 || (given == 2 && !fraction.is_empty()) {
-        return Err(Fault::Syntax);
+        return Err(DateTimeParseError::Syntax);
     }
     time_of_day(parts[0], parts[1], parts[2], fraction)
 }
 
 fn time_of_day(hours: u32, minutes: u32, seconds: u32, fraction: &str) -> Read<i64> {
     if !fraction.bytes().all(|b| b.is_ascii_digit()) {
-        return Err(Fault::Syntax);
+        return Err(DateTimeParseError::Syntax);
     }
-    let part: f64 = format!("0.{fraction}0").parse().map_err(|_| Fault::Syntax)?;
+    let part: f64 = format!("0.{fraction}0").parse().map_err(|_| DateTimeParseError::Syntax)?;
     let whole = (i64::from(hours) * 60 + i64::from(minutes)) * 60 + i64::from(seconds);
     let time = whole * 1_000_000 + (part * 1e6).round_ties_even() as i64;
     let exists = minutes <= 59 && seconds <= 60 && time <= USECS_PER_DAY;
-    if exists { Ok(time) } else { Err(Fault::Range) }
+    if exists { Ok(time) } else { Err(DateTimeParseError::Range) }
 }
 
 /// Parses a zone offset such as `+02`, `-5:30` or `+0530` into seconds east of UTC.
@@ -378,42 +381,45 @@ pub(super) fn displacement(text: &str) -> Read<i32> {
     let digits = text.get(1..).unwrap_or_default();
     let mut parts = [0; 3];
     for (n, part) in digits.split(':').enumerate() {
-        *parts.get_mut(n).ok_or(Fault::Syntax)? = part.parse().map_err(|_| Fault::Syntax)?;
+        *parts.get_mut(n).ok_or(DateTimeParseError::Syntax)? =
+            part.parse().map_err(|_| DateTimeParseError::Syntax)?;
     }
     if digits.len() > 2 && !digits.contains(':') {
         parts = [parts[0] / 100, parts[0] % 100, 0];
     }
     let [hours, minutes, seconds]: [i32; 3] = parts;
     if hours > 15 || minutes > 59 || seconds > 59 {
-        return Err(Fault::Displacement);
+        return Err(DateTimeParseError::Displacement);
     }
     let offset = (hours * 60 + minutes) * 60 + seconds;
     Ok(if text.starts_with('-') { -offset } else { offset })
 }
 
-impl From<SqlError> for Fault {
-    fn from(error: SqlError) -> Fault {
-        Fault::Other(error)
+impl From<SqlError> for DateTimeParseError {
+    fn from(error: SqlError) -> DateTimeParseError {
+        DateTimeParseError::Other(error)
     }
 }
 
-impl Fault {
+impl DateTimeParseError {
     /// Returns the error with PostgreSQL's wording for the given input and type.
-    pub(super) fn about<T>(self, text: &str, type_name: &str) -> SqlResult<T> {
+    pub(super) fn into_sql_error<T>(self, text: &str, type_name: &str) -> SqlResult<T> {
         use crate::sqlstate::{DATETIME_OVERFLOW, INVALID_DATETIME};
         let out_of_range =
             || SqlError::new(DATETIME_OVERFLOW, format!("date/time field value out of range: \"{text}\""));
         Err(match self {
-            Fault::Syntax => SqlError::new(
+            DateTimeParseError::Syntax => SqlError::new(
                 INVALID_DATETIME,
                 format!("invalid input syntax for type {type_name}: \"{text}\""),
             ),
-            Fault::Order => out_of_range().hint("Perhaps you need a different \"datestyle\" setting."),
-            Fault::Range => out_of_range(),
-            Fault::Displacement => {
+            DateTimeParseError::Order => {
+                out_of_range().hint("Perhaps you need a different \"datestyle\" setting.")
+            }
+            DateTimeParseError::Range => out_of_range(),
+            DateTimeParseError::Displacement => {
                 SqlError::new("22009", format!("time zone displacement out of range: \"{text}\""))
             }
-            Fault::Other(error) => error,
+            DateTimeParseError::Other(error) => error,
         })
     }
 }

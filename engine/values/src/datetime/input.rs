@@ -1,6 +1,6 @@
 //! Input functions for dates, times and timestamps.
 
-use super::fields::{Fault, Fields, Named, Zone};
+use super::fields::{DateTimeParseError, Fields, SpecialValue, Zone};
 use super::{EPOCH_DAYS, TimeTz, TimeZone, USECS_PER_DAY, checked_timestamp, token};
 use crate::{Formatting, SqlError, SqlResult, sqlstate};
 
@@ -12,31 +12,35 @@ pub(super) const END_OF_DATES: i64 = 2_145_031_949;
 pub(super) const END_OF_TIMESTAMPS: i64 = 106_751_983;
 
 /// A parsed date/time literal, before conversion to a specific type.
-enum Meaning {
+enum ParsedDateTime {
     Infinity(bool),
     Now,
     Epoch,
     Point { days: i64, time: i64, zone: Option<Zone> },
 }
 
-fn interpret(text: &str, type_name: &str, f: &Formatting<'_>) -> SqlResult<Meaning> {
+fn interpret(text: &str, type_name: &str, f: &Formatting<'_>) -> SqlResult<ParsedDateTime> {
     let lower = text.trim().to_ascii_lowercase();
     let point = || {
-        let fields = Fields::read(&token::tokens(&lower).ok_or(Fault::Syntax)?, f.styles.date_order, false)?;
+        let fields = Fields::read(
+            &token::tokens(&lower).ok_or(DateTimeParseError::Syntax)?,
+            f.styles.date_order,
+            false,
+        )?;
         match fields.named {
-            Some(Named::Infinity) => return Ok(Meaning::Infinity(true)),
-            Some(Named::MinusInfinity) => return Ok(Meaning::Infinity(false)),
-            Some(Named::Epoch) => return Ok(Meaning::Epoch),
-            None if fields.now => return Ok(Meaning::Now),
+            Some(SpecialValue::Infinity) => return Ok(ParsedDateTime::Infinity(true)),
+            Some(SpecialValue::MinusInfinity) => return Ok(ParsedDateTime::Infinity(false)),
+            Some(SpecialValue::Epoch) => return Ok(ParsedDateTime::Epoch),
+            None if fields.now => return Ok(ParsedDateTime::Now),
             None => {}
         }
         let days = match fields.relative {
             Some(distance) => today(f) + distance,
             None => fields.days()?,
         };
-        Ok(Meaning::Point { days, time: fields.time()?, zone: fields.zone })
+        Ok(ParsedDateTime::Point { days, time: fields.time()?, zone: fields.zone })
     };
-    point().or_else(|fault: Fault| fault.about(text, type_name))
+    point().or_else(|fault: DateTimeParseError| fault.into_sql_error(text, type_name))
 }
 
 fn today(f: &Formatting<'_>) -> i64 {
@@ -49,10 +53,10 @@ fn out_of_range(kind: &str, text: &str) -> SqlError {
 
 pub(crate) fn parse_date(text: &str, f: &Formatting<'_>) -> SqlResult<i32> {
     let days = match interpret(text, "date", f)? {
-        Meaning::Infinity(up) => return Ok(if up { i32::MAX } else { i32::MIN }),
-        Meaning::Point { days, .. } => days,
-        Meaning::Now => today(f),
-        Meaning::Epoch => -EPOCH_DAYS,
+        ParsedDateTime::Infinity(up) => return Ok(if up { i32::MAX } else { i32::MIN }),
+        ParsedDateTime::Point { days, .. } => days,
+        ParsedDateTime::Now => today(f),
+        ParsedDateTime::Epoch => -EPOCH_DAYS,
     };
     let known = (FIRST_DAY..END_OF_DATES).contains(&days);
     i32::try_from(days).ok().filter(|_| known).ok_or_else(|| out_of_range("date", text))
@@ -65,20 +69,20 @@ fn instant(days: i64, time: i64) -> Option<i64> {
 /// Parses a timestamp; a zone in the text is ignored, as PostgreSQL does.
 pub(crate) fn parse_timestamp(text: &str, f: &Formatting<'_>) -> SqlResult<i64> {
     match interpret(text, "timestamp", f)? {
-        Meaning::Infinity(up) => Ok(if up { i64::MAX } else { i64::MIN }),
-        Meaning::Point { days, time, .. } => instant(days, time)
+        ParsedDateTime::Infinity(up) => Ok(if up { i64::MAX } else { i64::MIN }),
+        ParsedDateTime::Point { days, time, .. } => instant(days, time)
             .and_then(|us| checked_timestamp(us).ok())
             .ok_or_else(|| out_of_range("timestamp", text)),
-        Meaning::Now => Ok(f.timezone().to_local(f.now())),
-        Meaning::Epoch => Ok(-EPOCH_DAYS * USECS_PER_DAY),
+        ParsedDateTime::Now => Ok(f.timezone().to_local(f.now())),
+        ParsedDateTime::Epoch => Ok(-EPOCH_DAYS * USECS_PER_DAY),
     }
 }
 
 /// Parses a timestamptz. Input without a zone uses the session's time zone.
 pub(crate) fn parse_timestamptz(text: &str, f: &Formatting<'_>) -> SqlResult<i64> {
     match interpret(text, "timestamp with time zone", f)? {
-        Meaning::Infinity(up) => Ok(if up { i64::MAX } else { i64::MIN }),
-        Meaning::Point { days, time, zone: named } => {
+        ParsedDateTime::Infinity(up) => Ok(if up { i64::MAX } else { i64::MIN }),
+        ParsedDateTime::Point { days, time, zone: named } => {
             let local = instant(days, time).ok_or_else(|| out_of_range("timestamp", text))?;
             let utc = match named {
                 Some(Zone::Offset(offset)) => local.saturating_sub(i64::from(offset) * 1_000_000),
@@ -87,8 +91,8 @@ pub(crate) fn parse_timestamptz(text: &str, f: &Formatting<'_>) -> SqlResult<i64
             };
             checked_timestamp(utc).map_err(|_| out_of_range("timestamp", text))
         }
-        Meaning::Now => Ok(f.now()),
-        Meaning::Epoch => Ok(-EPOCH_DAYS * USECS_PER_DAY),
+        ParsedDateTime::Now => Ok(f.now()),
+        ParsedDateTime::Epoch => Ok(-EPOCH_DAYS * USECS_PER_DAY),
     }
 }
 
@@ -105,29 +109,35 @@ pub(crate) fn parse_timetz(text: &str, f: &Formatting<'_>) -> SqlResult<TimeTz> 
 fn time_of_day(text: &str, type_name: &str, f: &Formatting<'_>) -> SqlResult<TimeTz> {
     let lower = text.trim().to_ascii_lowercase();
     let read = || {
-        let fields = Fields::read(&token::tokens(&lower).ok_or(Fault::Syntax)?, f.styles.date_order, true)?;
+        let fields = Fields::read(
+            &token::tokens(&lower).ok_or(DateTimeParseError::Syntax)?,
+            f.styles.date_order,
+            true,
+        )?;
         if fields.now {
             let now = f.now();
             let time = f.timezone().to_local(now).rem_euclid(USECS_PER_DAY);
             return Ok(TimeTz { time, west: -f.timezone().offset_at(now) });
         }
         if !fields.has_time() || fields.named.is_some() {
-            return Err(Fault::Syntax);
+            return Err(DateTimeParseError::Syntax);
         }
         let time = fields.time()?;
         let day = match fields.relative {
-            None if fields.names_day() => fields.days()?,
+            None if fields.has_complete_date() => fields.days()?,
             distance => today(f) + distance.unwrap_or(0),
         };
         let offset_in = |zone: &TimeZone| zone.offset_at(zone.to_utc(day * USECS_PER_DAY + time));
         let offset = match &fields.zone {
             Some(Zone::Offset(offset)) => *offset,
             // Without a date, the zone's offset is ambiguous.
-            Some(Zone::Named(zone)) if !zone.is_offset() && !fields.names_day() => return Err(Fault::Syntax),
+            Some(Zone::Named(zone)) if !zone.is_offset() && !fields.has_complete_date() => {
+                return Err(DateTimeParseError::Syntax);
+            }
             Some(Zone::Named(zone)) => offset_in(zone),
             None => offset_in(f.timezone()),
         };
         Ok(TimeTz { time, west: -offset })
     };
-    read().or_else(|fault: Fault| fault.about(text, type_name))
+    read().or_else(|fault: DateTimeParseError| fault.into_sql_error(text, type_name))
 }

@@ -20,14 +20,17 @@ mod unit;
 mod zone;
 
 pub use arithmetic::age;
-pub(crate) use arithmetic::{bin, date_plus_time, minus, plus, plus_in_zone, time_plus};
+pub(crate) use arithmetic::{
+    date_bin, date_plus_time, time_plus, timestamp_difference, timestamp_plus_interval,
+    timestamptz_plus_interval,
+};
 pub use calendar::{date_parts, make_date};
-pub(crate) use convert::{convert, midnight};
+pub(crate) use convert::{cast_datetime, date_to_timestamp};
 pub(crate) use input::{parse_date, parse_time, parse_timestamp, parse_timestamptz, parse_timetz};
 pub use interval::{Interval, IntervalFields};
 pub(crate) use interval::{parse_interval, write_interval};
 pub(crate) use output::{write_date, write_time, write_timestamp, write_timetz};
-pub(crate) use parts::{Part, date_part, interval_part, iso_week, time_part, timestamp_part};
+pub(crate) use parts::{ExtractedField, date_part, interval_part, iso_week, time_part, timestamp_part};
 pub(crate) use truncate::{truncate, truncate_in_zone, truncate_interval};
 pub use zone::TimeZone;
 

@@ -196,14 +196,17 @@ fn times_may_have_a_date_and_a_zone() {
 fn arithmetic_follows_the_calendar() {
     let at = |text| parse_timestamp(text, &Formatting::default()).unwrap();
     let months = |months| Interval { months, ..Interval::default() };
-    assert_eq!(plus(at("2024-01-31"), months(1)), Ok(at("2024-02-29")));
-    assert_eq!(plus(at("2024-02-29"), months(-12)), Ok(at("2023-02-28")));
+    assert_eq!(timestamp_plus_interval(at("2024-01-31"), months(1)), Ok(at("2024-02-29")));
+    assert_eq!(timestamp_plus_interval(at("2024-02-29"), months(-12)), Ok(at("2023-02-28")));
     assert_eq!(age(at("2024-03-01"), at("2023-01-31")), Interval { months: 13, days: 1, micros: 0 });
     // Adding a day keeps the time of day, although the DST change makes this day 23 hours long.
     let berlin = zone("Europe/Berlin");
     let before = berlin.to_utc(at("2024-03-30 12:00"));
     let day = Interval { days: 1, ..Interval::default() };
-    assert_eq!(plus_in_zone(before, day, &berlin), Ok(before + 23 * 3_600_000_000));
+    assert_eq!(timestamptz_plus_interval(before, day, &berlin), Ok(before + 23 * 3_600_000_000));
     assert_eq!(truncate("century", at("2000-06-01")), Ok(at("1901-01-01")));
-    assert_eq!(bin(Interval::of_micros(900_000_000), at("2024-01-01 12:44"), 0), Ok(at("2024-01-01 12:30")));
+    assert_eq!(
+        date_bin(Interval::of_micros(900_000_000), at("2024-01-01 12:44"), 0),
+        Ok(at("2024-01-01 12:30"))
+    );
 }

@@ -23,7 +23,7 @@ fn may_touch_digits(word: &str) -> bool {
 }
 
 /// Removes the whitespace after a standalone sign, so that `1 month - 1 day` becomes `1 month -1 day`.
-pub(super) fn with_signs(text: &str) -> String {
+pub(super) fn attach_signs(text: &str) -> String {
     let mut joined = String::with_capacity(text.len());
     let mut after_sign = false;
     for c in text.chars() {

@@ -35,7 +35,7 @@ fn cut(unit: Unit, us: i64) -> Option<i64> {
 /// Truncates a timestamp to the named unit.
 pub(crate) fn truncate(word: &str, us: i64) -> SqlResult<i64> {
     let name = SqlType::TIMESTAMP.name();
-    let unit = Unit::named(word, name)?;
+    let unit = Unit::from_name(word, name)?;
     let kept =
         cut(unit, if is_infinite(us) { 0 } else { us }).ok_or_else(|| Unit::unsupported(word, name))?;
     if is_infinite(us) { Ok(us) } else { checked_timestamp(kept) }
@@ -44,7 +44,7 @@ pub(crate) fn truncate(word: &str, us: i64) -> SqlResult<i64> {
 /// Truncates a timestamptz to the named unit, in the local time of `zone`.
 pub(crate) fn truncate_in_zone(word: &str, utc: i64, zone: &TimeZone) -> SqlResult<i64> {
     let name = SqlType::TIMESTAMPTZ.name();
-    let unit = Unit::named(word, name)?;
+    let unit = Unit::from_name(word, name)?;
     let local = zone.to_local(utc);
     let kept = cut(unit, if is_infinite(utc) { 0 } else { local });
     let kept = kept.ok_or_else(|| Unit::unsupported(word, name))?;
@@ -59,7 +59,7 @@ pub(crate) fn truncate_in_zone(word: &str, utc: i64, zone: &TimeZone) -> SqlResu
 /// Truncates an interval to the named unit.
 pub(crate) fn truncate_interval(word: &str, of: Interval) -> SqlResult<Interval> {
     let name = SqlType::INTERVAL.name();
-    let unit = Unit::named(word, name)?;
+    let unit = Unit::from_name(word, name)?;
     let months = |step: i32| Interval { months: of.months / step * step, days: 0, micros: 0 };
     let time = |step: i64| Interval { micros: of.micros / step * step, ..of };
     Ok(match unit {

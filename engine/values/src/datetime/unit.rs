@@ -66,12 +66,12 @@ fn find(table: &[(Unit, &str)], word: &str) -> Option<Unit> {
 
 impl Unit {
     /// Looks up a duration unit by its lowercase name.
-    pub(super) fn of_length(word: &str) -> Option<Unit> {
+    pub(super) fn duration_unit(word: &str) -> Option<Unit> {
         find(LENGTHS, word)
     }
 
     /// Parses the field argument of EXTRACT or date_trunc().
-    pub(crate) fn named(word: &str, type_name: &str) -> SqlResult<Unit> {
+    pub(crate) fn from_name(word: &str, type_name: &str) -> SqlResult<Unit> {
         let word = word.to_ascii_lowercase();
         find(LENGTHS, &word).or_else(|| find(PARTS, &word)).ok_or_else(|| {
             let message = format!("unit \"{word}\" not recognized for type {type_name}");

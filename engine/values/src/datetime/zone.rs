@@ -3,7 +3,7 @@
 use chrono::{DateTime, Offset, TimeZone as _};
 use chrono_tz::{OffsetComponents, OffsetName, TZ_VARIANTS, Tz};
 
-use super::abbreviation::{self, Meaning};
+use super::abbreviation::{self, AbbreviationDefinition};
 use super::calendar::{civil_from_days, days_from_civil};
 use super::{EPOCH_DAYS, USECS_PER_DAY, is_infinite};
 use crate::{SqlError, SqlResult, sqlstate};
@@ -79,9 +79,9 @@ impl TimeZone {
 
     /// Looks up a time zone abbreviation case-insensitively.
     pub(super) fn abbreviated(name: &str) -> Option<TimeZone> {
-        Some(match abbreviation::meaning_of(&name.to_ascii_lowercase())? {
-            Meaning::Offset(offset) => TimeZone::fixed(name, offset),
-            Meaning::Of(zone) => {
+        Some(match abbreviation::lookup_abbreviation(&name.to_ascii_lowercase())? {
+            AbbreviationDefinition::Offset(offset) => TimeZone::fixed(name, offset),
+            AbbreviationDefinition::Of(zone) => {
                 TimeZone { name: name.to_ascii_uppercase(), rule: Rule::Abbreviated(zone.parse().ok()?) }
             }
         })
@@ -148,7 +148,7 @@ impl TimeZone {
     #[must_use]
     pub fn is_summer_at(&self, utc: i64) -> bool {
         match self.rule {
-            Rule::Fixed(_) => abbreviation::is_of_summer(&self.name),
+            Rule::Fixed(_) => abbreviation::is_dst_abbreviation(&self.name),
             Rule::Named(tz) | Rule::Abbreviated(tz) => {
                 !tz.offset_from_utc_datetime(&known_instant(utc).naive_utc()).dst_offset().is_zero()
             }

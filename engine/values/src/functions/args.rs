@@ -34,7 +34,7 @@ pub(super) fn interval(d: &Datum) -> Interval {
 }
 
 /// Returns the integer representation of a date, time, timestamp or money value.
-pub(super) fn count(d: &Datum) -> i64 {
+pub(super) fn raw_integer(d: &Datum) -> i64 {
     match d {
         Datum::Timestamp(n) | Datum::TimestampTz(n) | Datum::Time(n) | Datum::Money(n) => *n,
         Datum::Date(n) => i64::from(*n),
@@ -50,6 +50,6 @@ pub(super) fn numeric(d: &Datum) -> SqlResult<&Numeric> {
 }
 
 /// Converts a length or position to a SQL integer.
-pub(super) fn number(n: usize) -> SqlResult<Datum> {
+pub(super) fn int4_from_usize(n: usize) -> SqlResult<Datum> {
     i32::try_from(n).map(Datum::Int4).map_err(|_| SqlError::out_of_range("integer"))
 }

@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 
 use super::args::{bytes, text};
 use super::{Body, Function, RowsFunction, one_column};
-use crate::cipher::failed;
+use crate::cipher::pgcrypto_error;
 use crate::{Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 /// The number of bytes that encode to one 76-character base64 line.
@@ -56,7 +56,7 @@ fn armor(a: &[Datum]) -> SqlResult<Datum> {
 }
 
 fn corrupt() -> SqlError {
-    failed("Corrupt ascii-armor")
+    pgcrypto_error("Corrupt ascii-armor")
 }
 
 /// Returns the header lines and the body lines of the first armored message in `text`.

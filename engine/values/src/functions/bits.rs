@@ -1,10 +1,10 @@
 //! Functions and operators for bit and varbit.
 
-use super::args::{int, number};
+use super::args::{int, int4_from_usize};
 use super::{Body, Function};
 use crate::{Bits, Datum, SqlError, SqlResult, function, sqlstate};
 
-static EMPTY: std::sync::LazyLock<Bits> = std::sync::LazyLock::new(|| Bits::of([]));
+static EMPTY: std::sync::LazyLock<Bits> = std::sync::LazyLock::new(|| Bits::from_bools([]));
 
 fn bits(d: &Datum) -> &Bits {
     match d {
@@ -19,14 +19,14 @@ fn pairwise(a: &[Datum], symbol: &str, f: fn(bool, bool) -> bool) -> SqlResult<D
         let message = format!("cannot {symbol} bit strings of different sizes");
         return Err(SqlError::new("22026", message));
     }
-    Ok(Datum::bits(Bits::of(a.iter().zip(b.iter()).map(|(a, b)| f(a, b)))))
+    Ok(Datum::bits(Bits::from_bools(a.iter().zip(b.iter()).map(|(a, b)| f(a, b)))))
 }
 
 /// Shifts left by `by` bits, or right if `by` is negative, filling with zeros.
 fn shift(d: &Datum, by: i64) -> Datum {
     let of = bits(d);
     let from = |n: u32| u32::try_from(i64::from(n) + by).is_ok_and(|n| of.get(n));
-    Datum::bits(Bits::of((0..of.len()).map(from)))
+    Datum::bits(Bits::from_bools((0..of.len()).map(from)))
 }
 
 fn substring(d: &Datum, start: i64, len: Option<i64>) -> SqlResult<Datum> {
@@ -36,7 +36,7 @@ fn substring(d: &Datum, start: i64, len: Option<i64>) -> SqlResult<Datum> {
     let of = bits(d);
     let end = len.map_or(i64::MAX, |len| start.saturating_add(len)).min(i64::from(of.len()) + 1);
     let start = start.max(1);
-    Ok(Datum::bits(Bits::of((start..end).map(|n| of.get((n - 1) as u32)))))
+    Ok(Datum::bits(Bits::from_bools((start..end).map(|n| of.get((n - 1) as u32)))))
 }
 
 fn overlay(a: &[Datum]) -> SqlResult<Datum> {
@@ -48,7 +48,7 @@ fn overlay(a: &[Datum]) -> SqlResult<Datum> {
     let (head, tail) = (start - 1, start.saturating_add(len) - 1);
     let head = of.iter().take(head as usize);
     let tail = of.iter().skip(tail.max(0) as usize);
-    Ok(Datum::bits(Bits::of(head.chain(new.iter()).chain(tail).collect::<Vec<_>>())))
+    Ok(Datum::bits(Bits::from_bools(head.chain(new.iter()).chain(tail).collect::<Vec<_>>())))
 }
 
 /// Returns the 1-based position of `what` in `of`, or 0 if it does not occur.
@@ -79,21 +79,21 @@ pub(super) fn new_bit(d: &Datum) -> SqlResult<bool> {
 
 pub(super) static ALL: &[Function<Body>] = &[
     function!("||", [VARBIT, VARBIT] -> VARBIT, |_, a| {
-        Ok(Datum::bits(Bits::of(bits(&a[0]).iter().chain(bits(&a[1]).iter()).collect::<Vec<_>>())))
+        Ok(Datum::bits(Bits::from_bools(bits(&a[0]).iter().chain(bits(&a[1]).iter()).collect::<Vec<_>>())))
     }),
     function!("&", [BIT, BIT] -> BIT, |_, a| pairwise(a, "AND", |a, b| a & b)),
     function!("|", [BIT, BIT] -> BIT, |_, a| pairwise(a, "OR", |a, b| a | b)),
     function!("#", [BIT, BIT] -> BIT, |_, a| pairwise(a, "XOR", |a, b| a ^ b)),
-    function!("~", [BIT] -> BIT, |_, a| Ok(Datum::bits(Bits::of(bits(&a[0]).iter().map(|bit| !bit))))),
+    function!("~", [BIT] -> BIT, |_, a| Ok(Datum::bits(Bits::from_bools(bits(&a[0]).iter().map(|bit| !bit))))),
     function!("<<", [BIT, INT4] -> BIT, |_, a| Ok(shift(&a[0], int(&a[1])))),
     function!(">>", [BIT, INT4] -> BIT, |_, a| Ok(shift(&a[0], -int(&a[1])))),
-    function!("length", [BIT] -> INT4, |_, a| number(bits(&a[0]).len() as usize)),
-    function!("bit_length", [BIT] -> INT4, |_, a| number(bits(&a[0]).len() as usize)),
-    function!("octet_length", [BIT] -> INT4, |_, a| number(bits(&a[0]).bytes().len())),
+    function!("length", [BIT] -> INT4, |_, a| int4_from_usize(bits(&a[0]).len() as usize)),
+    function!("bit_length", [BIT] -> INT4, |_, a| int4_from_usize(bits(&a[0]).len() as usize)),
+    function!("octet_length", [BIT] -> INT4, |_, a| int4_from_usize(bits(&a[0]).bytes().len())),
     function!("bit_count", [BIT] -> INT8, |_, a| {
         Ok(Datum::Int8(bits(&a[0]).iter().filter(|bit| *bit).count() as i64))
     }),
-    function!("position", [BIT, BIT] -> INT4, |_, a| number(position(bits(&a[0]), bits(&a[1])))),
+    function!("position", [BIT, BIT] -> INT4, |_, a| int4_from_usize(position(bits(&a[0]), bits(&a[1])))),
     function!("substring", [BIT, INT4] -> BIT, |_, a| substring(&a[0], int(&a[1]), None)),
     function!("substring", [BIT, INT4, INT4] -> BIT, |_, a| substring(&a[0], int(&a[1]), Some(int(&a[2])))),
     function!("overlay", [BIT, BIT, INT4] -> BIT, |_, a| overlay(a)),
@@ -105,6 +105,6 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("set_bit", [BIT, INT4, INT4] -> BIT, |_, a| {
         let of = bits(&a[0]);
         let (at, new) = (checked_index(int(&a[1]), of.len())?, new_bit(&a[2])?);
-        Ok(Datum::bits(Bits::of((0..of.len()).map(|n| if n == at { new } else { of.get(n) }))))
+        Ok(Datum::bits(Bits::from_bools((0..of.len()).map(|n| if n == at { new } else { of.get(n) }))))
     }),
 ];

@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use md5::{Digest, Md5};
 use sha2::{Sha224, Sha256, Sha384, Sha512};
 
-use super::args::{bytes, int, number, text};
+use super::args::{bytes, int, int4_from_usize, text};
 use super::bits::new_bit;
 use super::{Body, Function};
 use crate::binary::utf8;
@@ -186,11 +186,11 @@ fn is_like(a: &[Datum]) -> SqlResult<Datum> {
 pub(super) static ALL: &[Function<Body>] = &[
     function!("~~", [BYTEA, BYTEA] -> BOOL, |_, a| is_like(a)),
     function!("~~", [BYTEA, BYTEA, BYTEA] -> BOOL, |_, a| is_like(a)),
-    function!("bit_length", [BYTEA] -> INT4, |_, a| number(8 * bytes(&a[0]).len())),
+    function!("bit_length", [BYTEA] -> INT4, |_, a| int4_from_usize(8 * bytes(&a[0]).len())),
     function!("bit_count", [BYTEA] -> INT8, |_, a| {
         Ok(Datum::Int8(bytes(&a[0]).iter().map(|byte| i64::from(byte.count_ones())).sum()))
     }),
-    function!("position", [BYTEA, BYTEA] -> INT4, |_, a| number(position(bytes(&a[0]), bytes(&a[1])))),
+    function!("position", [BYTEA, BYTEA] -> INT4, |_, a| int4_from_usize(position(bytes(&a[0]), bytes(&a[1])))),
     function!("substring", [BYTEA, INT4] -> BYTEA, |_, a| substring(bytes(&a[0]), int(&a[1]), None)),
     function!("substring", [BYTEA, INT4, INT4] -> BYTEA, |_, a| substring(bytes(&a[0]), int(&a[1]), Some(int(&a[2])))),
     function!("substr", [BYTEA, INT4] -> BYTEA, |_, a| substring(bytes(&a[0]), int(&a[1]), None)),
@@ -225,7 +225,7 @@ pub(super) static ALL: &[Function<Body>] = &[
         from_text(&to_text(bytes(&a[0]), from)?, to)
     }),
     function!("length", [BYTEA, NAME] -> INT4, |_, a| {
-        number(to_text(bytes(&a[0]), charset(text(&a[1]), "source")?)?.chars().count())
+        int4_from_usize(to_text(bytes(&a[0]), charset(text(&a[1]), "source")?)?.chars().count())
     }),
     function!("md5", [TEXT] -> TEXT, |_, a| Ok(Datum::text(hex(&Md5::digest(text(&a[0]).as_bytes()))))),
     function!("md5", [BYTEA] -> TEXT, |_, a| Ok(Datum::text(hex(&Md5::digest(bytes(&a[0])))))),

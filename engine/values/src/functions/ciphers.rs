@@ -2,7 +2,7 @@
 
 use super::args::{bytes, text};
 use super::{Body, Function};
-use crate::cipher::{Aes, BLOCK_BYTES, Block, failed, fitted, mix};
+use crate::cipher::{Aes, BLOCK_BYTES, Block, pad_or_truncate, pgcrypto_error, xor_block};
 use crate::{Datum, SqlError, SqlResult, function, pgp, sqlstate};
 
 /// The parsed cipher specification, such as `aes-cbc/pad:pkcs`.
@@ -45,11 +45,11 @@ fn run(cipher: &Aes, blocks: &mut [Block], mut chain: Option<Block>, encrypts: b
     for block in blocks {
         let given = *block;
         if encrypts {
-            chain.iter().for_each(|before| mix(block, before));
+            chain.iter().for_each(|before| xor_block(block, before));
             cipher.encrypt(block);
         } else {
             cipher.decrypt(block);
-            chain.iter().for_each(|before| mix(block, before));
+            chain.iter().for_each(|before| xor_block(block, before));
         }
         chain = chain.map(|_| if encrypts { *block } else { given });
     }
@@ -59,15 +59,16 @@ fn run(cipher: &Aes, blocks: &mut [Block], mut chain: Option<Block>, encrypts: b
 /// vector and the cipher specification.
 fn crypt(name: &str, a: &[Datum], encrypts: bool) -> SqlResult<Datum> {
     let method = Method::named(text(&a[a.len() - 1]))?;
-    let wrong =
-        || failed(format!("{name} error: {} failed", if encrypts { "Encryption" } else { "Decryption" }));
+    let wrong = || {
+        pgcrypto_error(format!("{name} error: {} failed", if encrypts { "Encryption" } else { "Decryption" }))
+    };
     let (mut data, key) = (bytes(&a[0]).to_vec(), bytes(&a[1]));
     if encrypts && method.is_padded {
         let missing = BLOCK_BYTES - data.len() % BLOCK_BYTES;
         data.resize(data.len() + missing, missing as u8);
     }
     let (blocks, []) = data.as_chunks_mut() else { return Err(wrong()) };
-    let chain = method.is_chained.then(|| fitted(if a.len() > 3 { bytes(&a[2]) } else { &[] }));
+    let chain = method.is_chained.then(|| pad_or_truncate(if a.len() > 3 { bytes(&a[2]) } else { &[] }));
     run(&Aes::new(key), blocks, chain, encrypts);
     if !encrypts && method.is_padded {
         let count =

@@ -1,7 +1,7 @@
 //! Case-insensitive functions for citext. As in PostgreSQL, most call the regular expression functions with the flag `i`.
 
-use super::args::{int, number, text};
-use super::regexp::{every_match, every_part, first_match, replace_with_flags, split};
+use super::args::{int, int4_from_usize, text};
+use super::regexp::{first_match, regexp_matches_rows, regexp_split_rows, replace_with_flags, split};
 use super::strings::{position, translate};
 use super::{Body, Function, RowsFunction, one_column};
 use crate::{Array, Datum, SqlResult, SqlType, function};
@@ -31,7 +31,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("regexp_split_to_array", [CITEXT, CITEXT] -> TEXT_ARRAY, |_, a| parts(a)),
     function!("regexp_split_to_array", [CITEXT, CITEXT, TEXT] -> TEXT_ARRAY, |_, a| parts(a)),
     function!("strpos", [CITEXT, CITEXT] -> INT4, |_, a| {
-        number(position(&text(&a[0]).to_lowercase(), &text(&a[1]).to_lowercase()))
+        int4_from_usize(position(&text(&a[0]).to_lowercase(), &text(&a[1]).to_lowercase()))
     }),
     function!("replace", [CITEXT, CITEXT, CITEXT] -> TEXT, |_, a| replace_with_flags(&[a, &[Datum::text("giq")]].concat())),
     function!("split_part", [CITEXT, CITEXT, INT4] -> TEXT, |_, a| split_part(a)),
@@ -44,15 +44,15 @@ pub(super) static ALL: &[Function<Body>] = &[
 
 pub(super) static ROWS: &[RowsFunction] = &[
     one_column(
-        function!("regexp_matches", [CITEXT, CITEXT] -> TEXT_ARRAY, |cx, a| every_match(cx, &ignoring_case(a, 2))),
+        function!("regexp_matches", [CITEXT, CITEXT] -> TEXT_ARRAY, |cx, a| regexp_matches_rows(cx, &ignoring_case(a, 2))),
     ),
     one_column(
-        function!("regexp_matches", [CITEXT, CITEXT, TEXT] -> TEXT_ARRAY, |cx, a| every_match(cx, &ignoring_case(a, 2))),
+        function!("regexp_matches", [CITEXT, CITEXT, TEXT] -> TEXT_ARRAY, |cx, a| regexp_matches_rows(cx, &ignoring_case(a, 2))),
     ),
     one_column(
-        function!("regexp_split_to_table", [CITEXT, CITEXT] -> TEXT, |cx, a| every_part(cx, &ignoring_case(a, 2))),
+        function!("regexp_split_to_table", [CITEXT, CITEXT] -> TEXT, |cx, a| regexp_split_rows(cx, &ignoring_case(a, 2))),
     ),
     one_column(
-        function!("regexp_split_to_table", [CITEXT, CITEXT, TEXT] -> TEXT, |cx, a| every_part(cx, &ignoring_case(a, 2))),
+        function!("regexp_split_to_table", [CITEXT, CITEXT, TEXT] -> TEXT, |cx, a| regexp_split_rows(cx, &ignoring_case(a, 2))),
     ),
 ];

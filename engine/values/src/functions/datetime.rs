@@ -1,8 +1,8 @@
 //! Functions and operators for dates, times, timestamps and intervals.
 
-use super::args::{count, float, int, interval, text};
+use super::args::{float, int, interval, raw_integer, text};
 use super::{Body, Call, Function};
-use crate::datetime::{self, Part, TimeTz, is_infinite};
+use crate::datetime::{self, ExtractedField, TimeTz, is_infinite};
 use crate::{Datum, Interval, Numeric, SqlError, SqlResult, TimeZone, age, function, sqlstate};
 
 fn overflow(message: &str) -> SqlError {
@@ -19,9 +19,13 @@ fn timetz(d: &Datum) -> TimeTz {
 /// Adds an interval to a date/time value, with the result type that SQL specifies.
 fn plus(cx: &Call<'_>, to: &Datum, by: Interval) -> SqlResult<Datum> {
     match to {
-        Datum::Date(date) => datetime::plus(datetime::midnight(*date)?, by).map(Datum::Timestamp),
-        Datum::Timestamp(us) => datetime::plus(*us, by).map(Datum::Timestamp),
-        Datum::TimestampTz(us) => datetime::plus_in_zone(*us, by, cx.timezone()).map(Datum::TimestampTz),
+        Datum::Date(date) => {
+            datetime::timestamp_plus_interval(datetime::date_to_timestamp(*date)?, by).map(Datum::Timestamp)
+        }
+        Datum::Timestamp(us) => datetime::timestamp_plus_interval(*us, by).map(Datum::Timestamp),
+        Datum::TimestampTz(us) => {
+            datetime::timestamptz_plus_interval(*us, by, cx.timezone()).map(Datum::TimestampTz)
+        }
         Datum::Time(time) => Ok(Datum::Time(datetime::time_plus(*time, by.micros))),
         Datum::TimeTz(TimeTz { time, west }) => {
             Ok(Datum::TimeTz(TimeTz { time: datetime::time_plus(*time, by.micros), west: *west }))
@@ -54,22 +58,22 @@ fn days_later(date: &Datum, days: i64) -> SqlResult<Datum> {
 /// Combines a date and a time, given in either order, into a timestamp or timestamptz.
 fn joined(a: &[Datum]) -> SqlResult<Datum> {
     let (date, time) =
-        if let Datum::Date(date) = a[0] { (date, &a[1]) } else { (count(&a[1]) as i32, &a[0]) };
+        if let Datum::Date(date) = a[0] { (date, &a[1]) } else { (raw_integer(&a[1]) as i32, &a[0]) };
     match time {
         Datum::TimeTz(time) => datetime::date_plus_time(date, time.utc()).map(Datum::TimestampTz),
-        time => datetime::date_plus_time(date, count(time)).map(Datum::Timestamp),
+        time => datetime::date_plus_time(date, raw_integer(time)).map(Datum::Timestamp),
     }
 }
 
 fn difference(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    datetime::minus(count(&a[0]), count(&a[1])).map(Datum::Interval)
+    datetime::timestamp_difference(raw_integer(&a[0]), raw_integer(&a[1])).map(Datum::Interval)
 }
 
 /// Implements two-argument `age`. A timestamptz is first converted to the session's local time.
 fn age_of(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let local = |d: &Datum| match d {
         Datum::TimestampTz(us) => cx.timezone().to_local(*us),
-        d => count(d),
+        d => raw_integer(d),
     };
     let (a, b) = (local(&a[0]), local(&a[1]));
     if is_infinite(a) || is_infinite(b) {
@@ -78,7 +82,7 @@ fn age_of(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::Interval(age(a, b)))
 }
 
-fn part(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Part> {
+fn part(cx: &Call<'_>, a: &[Datum]) -> SqlResult<ExtractedField> {
     let word = text(&a[0]);
     match &a[1] {
         Datum::Date(date) => datetime::date_part(word, *date),
@@ -92,30 +96,32 @@ fn part(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Part> {
 
 fn extract(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::numeric(match part(cx, a)? {
-        Part::Number(value, scale) => Numeric::from_parts(value, scale),
-        Part::Julian(day, 0) => Numeric::from(day),
-        Part::Julian(day, micros) => {
+        ExtractedField::Number(value, scale) => Numeric::from_parts(value, scale),
+        ExtractedField::Julian(day, 0) => Numeric::from(day),
+        ExtractedField::Julian(day, micros) => {
             let fraction = Numeric::from(micros).div(&Numeric::from(crate::USECS_PER_DAY))?;
             Numeric::from(day).add(&fraction)
         }
-        Part::Infinite(true) => Numeric::INFINITY,
-        Part::Infinite(false) => Numeric::MINUS_INFINITY,
-        Part::Unknown => return Ok(Datum::Null),
+        ExtractedField::Infinite(true) => Numeric::INFINITY,
+        ExtractedField::Infinite(false) => Numeric::MINUS_INFINITY,
+        ExtractedField::Unknown => return Ok(Datum::Null),
     }))
 }
 
 fn date_part(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     // `date_part` treats a date as a timestamp at midnight.
     let part = match &a[1] {
-        Datum::Date(date) => datetime::timestamp_part(text(&a[0]), datetime::midnight(*date)?, None)?,
+        Datum::Date(date) => {
+            datetime::timestamp_part(text(&a[0]), datetime::date_to_timestamp(*date)?, None)?
+        }
         _ => part(cx, a)?,
     };
     Ok(Datum::Float8(match part {
-        Part::Number(value, scale) => value as f64 / 10f64.powi(scale as i32),
-        Part::Julian(day, micros) => day as f64 + micros as f64 / crate::USECS_PER_DAY as f64,
-        Part::Infinite(true) => f64::INFINITY,
-        Part::Infinite(false) => f64::NEG_INFINITY,
-        Part::Unknown => return Ok(Datum::Null),
+        ExtractedField::Number(value, scale) => value as f64 / 10f64.powi(scale as i32),
+        ExtractedField::Julian(day, micros) => day as f64 + micros as f64 / crate::USECS_PER_DAY as f64,
+        ExtractedField::Infinite(true) => f64::INFINITY,
+        ExtractedField::Infinite(false) => f64::NEG_INFINITY,
+        ExtractedField::Unknown => return Ok(Datum::Null),
     }))
 }
 
@@ -175,7 +181,7 @@ fn is_finite(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::Bool(match &a[0] {
         Datum::Date(date) => !matches!(*date, i32::MIN | i32::MAX),
         Datum::Interval(_) => true,
-        other => !is_infinite(count(other)),
+        other => !is_infinite(raw_integer(other)),
     }))
 }
 
@@ -187,7 +193,7 @@ pub(super) static ALL: &[Function<Body>] = &[
         (Datum::Date(i32::MIN | i32::MAX), _) | (_, Datum::Date(i32::MIN | i32::MAX)) => {
             Err(overflow("cannot subtract infinite dates"))
         }
-        (a, b) => Ok(Datum::Int4((count(a) - count(b)) as i32)),
+        (a, b) => Ok(Datum::Int4((raw_integer(a) - raw_integer(b)) as i32)),
     }),
     function!("+", [DATE, TIME] -> TIMESTAMP, |_, a| joined(a)),
     function!("+", [TIME, DATE] -> TIMESTAMP, |_, a| joined(a)),
@@ -216,7 +222,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("-", [TIMESTAMP, TIMESTAMP] -> INTERVAL, difference),
     function!("-", [TIMESTAMPTZ, TIMESTAMPTZ] -> INTERVAL, difference),
     function!("-", [TIME, TIME] -> INTERVAL, |_, a| {
-        Ok(Datum::Interval(Interval::of_micros(count(&a[0]) - count(&a[1]))))
+        Ok(Datum::Interval(Interval::of_micros(raw_integer(&a[0]) - raw_integer(&a[1]))))
     }),
     function!("+", [INTERVAL, INTERVAL] -> INTERVAL, |_, a| {
         interval(&a[0]).add(interval(&a[1])).map(Datum::Interval)
@@ -255,23 +261,23 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!(stable "date_part", [TEXT, TIMESTAMPTZ] -> FLOAT8, date_part),
     function!("date_part", [TEXT, INTERVAL] -> FLOAT8, date_part),
     function!("date_trunc", [TEXT, TIMESTAMP] -> TIMESTAMP, |_, a| {
-        datetime::truncate(text(&a[0]), count(&a[1])).map(Datum::Timestamp)
+        datetime::truncate(text(&a[0]), raw_integer(&a[1])).map(Datum::Timestamp)
     }),
     function!(stable "date_trunc", [TEXT, TIMESTAMPTZ] -> TIMESTAMPTZ, |cx, a| {
-        datetime::truncate_in_zone(text(&a[0]), count(&a[1]), cx.timezone()).map(Datum::TimestampTz)
+        datetime::truncate_in_zone(text(&a[0]), raw_integer(&a[1]), cx.timezone()).map(Datum::TimestampTz)
     }),
     function!(stable "date_trunc", [TEXT, TIMESTAMPTZ, TEXT] -> TIMESTAMPTZ, |_, a| {
         let zone = TimeZone::named(text(&a[2]))?;
-        datetime::truncate_in_zone(text(&a[0]), count(&a[1]), &zone).map(Datum::TimestampTz)
+        datetime::truncate_in_zone(text(&a[0]), raw_integer(&a[1]), &zone).map(Datum::TimestampTz)
     }),
     function!("date_trunc", [TEXT, INTERVAL] -> INTERVAL, |_, a| {
         datetime::truncate_interval(text(&a[0]), interval(&a[1])).map(Datum::Interval)
     }),
     function!("date_bin", [INTERVAL, TIMESTAMP, TIMESTAMP] -> TIMESTAMP, |_, a| {
-        datetime::bin(interval(&a[0]), count(&a[1]), count(&a[2])).map(Datum::Timestamp)
+        datetime::date_bin(interval(&a[0]), raw_integer(&a[1]), raw_integer(&a[2])).map(Datum::Timestamp)
     }),
     function!("date_bin", [INTERVAL, TIMESTAMPTZ, TIMESTAMPTZ] -> TIMESTAMPTZ, |_, a| {
-        datetime::bin(interval(&a[0]), count(&a[1]), count(&a[2])).map(Datum::TimestampTz)
+        datetime::date_bin(interval(&a[0]), raw_integer(&a[1]), raw_integer(&a[2])).map(Datum::TimestampTz)
     }),
     function!("timezone", [TEXT, TIMESTAMP] -> TIMESTAMPTZ, at_zone),
     function!("timezone", [TEXT, TIMESTAMPTZ] -> TIMESTAMP, at_zone),

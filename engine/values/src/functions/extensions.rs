@@ -87,7 +87,7 @@ const fn space(n: u8) -> Datum {
 }
 
 /// Replacements for the letters and symbols that unaccent() does not handle by Unicode decomposition.
-const PLAIN: &[(char, &str)] = &[
+const UNACCENT_RULES: &[(char, &str)] = &[
     ('ß', "ss"),
     ('ẞ', "SS"),
     ('æ', "ae"),
@@ -127,7 +127,7 @@ const PLAIN: &[(char, &str)] = &[
 fn unaccented(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
-        if let Some((_, plain)) = PLAIN.iter().find(|(known, _)| *known == c) {
+        if let Some((_, plain)) = UNACCENT_RULES.iter().find(|(known, _)| *known == c) {
             out.push_str(plain);
             continue;
         }
@@ -147,7 +147,7 @@ fn unaccented(text: &str) -> String {
 }
 
 /// Computes the Levenshtein distance, with optional costs for insertion, deletion and substitution.
-fn distance(a: &[Datum]) -> SqlResult<i64> {
+fn levenshtein(a: &[Datum]) -> SqlResult<i64> {
     let cost = |n: usize| a.get(n).map_or(1, int);
     let (insert, delete, replace) = (cost(2), cost(3), cost(4));
     let (from, to): (Vec<char>, Vec<char>) = (text(&a[0]).chars().collect(), text(&a[1]).chars().collect());
@@ -168,7 +168,7 @@ fn distance(a: &[Datum]) -> SqlResult<i64> {
 }
 
 /// Returns the Soundex code of a word: its first letter and three digits.
-fn sound(word: &str) -> String {
+fn soundex(word: &str) -> String {
     let digit = |c: char| b"01230120022455012623010202"[(c as u8 - b'A') as usize];
     let mut letters = word.chars().filter(char::is_ascii_alphabetic).map(|c| c.to_ascii_uppercase());
     let Some(first) = letters.next() else { return String::new() };
@@ -230,19 +230,19 @@ pub(super) static ALL: &[Function<Body>] = &[
         Datum::Oid(UNACCENT_DICTIONARY) => Ok(Datum::text(unaccented(text(&a[1])))),
         _ => Err(SqlError::unsupported("unaccent() with a dictionary other than \"unaccent\"")),
     }),
-    function!("levenshtein", [TEXT, TEXT] -> INT4, |_, a| Ok(Datum::Int4(distance(a)? as i32))),
-    function!("levenshtein", [TEXT, TEXT, INT4, INT4, INT4] -> INT4, |_, a| Ok(Datum::Int4(distance(a)? as i32))),
+    function!("levenshtein", [TEXT, TEXT] -> INT4, |_, a| Ok(Datum::Int4(levenshtein(a)? as i32))),
+    function!("levenshtein", [TEXT, TEXT, INT4, INT4, INT4] -> INT4, |_, a| Ok(Datum::Int4(levenshtein(a)? as i32))),
     function!("levenshtein_less_equal", [TEXT, TEXT, INT4] -> INT4, |_, a| {
-        Ok(Datum::Int4(distance(&a[..2])?.min(int(&a[2]) + 1) as i32))
+        Ok(Datum::Int4(levenshtein(&a[..2])?.min(int(&a[2]) + 1) as i32))
     }),
-    function!("soundex", [TEXT] -> TEXT, |_, a| Ok(Datum::text(sound(text(&a[0]))))),
-    function!("text_soundex", [TEXT] -> TEXT, |_, a| Ok(Datum::text(sound(text(&a[0]))))),
+    function!("soundex", [TEXT] -> TEXT, |_, a| Ok(Datum::text(soundex(text(&a[0]))))),
+    function!("text_soundex", [TEXT] -> TEXT, |_, a| Ok(Datum::text(soundex(text(&a[0]))))),
     function!("difference", [TEXT, TEXT] -> INT4, |_, a| {
-        let (a, b) = (sound(text(&a[0])), sound(text(&a[1])));
+        let (a, b) = (soundex(text(&a[0])), soundex(text(&a[1])));
         Ok(Datum::Int4(a.bytes().zip(b.bytes()).filter(|(a, b)| a == b).count() as i32))
     }),
     function!("show_trgm", [TEXT] -> TEXT_ARRAY, |_, a| {
-        let all = trigrams::of(text(&a[0])).into_iter().map(Datum::text).collect();
+        let all = trigrams::distinct_trigrams(text(&a[0])).into_iter().map(Datum::text).collect();
         Ok(Datum::array(Array::of(SqlType::TEXT, all)))
     }),
     function!("similarity", [TEXT, TEXT] -> FLOAT4, |_, a| likeness(similarity(text(&a[0]), text(&a[1])))),

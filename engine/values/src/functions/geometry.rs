@@ -12,12 +12,12 @@ fn shape(datum: &Datum) -> SqlResult<&Shape> {
     }
 }
 
-fn made(shape: Shape) -> SqlResult<Datum> {
+fn shape_datum(shape: Shape) -> SqlResult<Datum> {
     Ok(Datum::Shape(shape.into()))
 }
 
-fn perhaps(shape: Option<Shape>) -> SqlResult<Datum> {
-    shape.map_or(Ok(Datum::Null), made)
+fn shape_or_null(shape: Option<Shape>) -> SqlResult<Datum> {
+    shape.map_or(Ok(Datum::Null), shape_datum)
 }
 
 fn number(n: Option<f64>) -> SqlResult<Datum> {
@@ -47,16 +47,17 @@ fn ends(datum: &Datum) -> SqlResult<[Point; 2]> {
 fn moved(a: &[Datum], f: fn(Point, Point) -> SqlResult<Point>) -> SqlResult<Datum> {
     let by = point(&a[1])?;
     let of = shape(&a[0])?;
-    let moved = of.moved(|point| f(point, by))?;
-    made(moved)
+    let moved = of.map_points(|point| f(point, by))?;
+    shape_datum(moved)
 }
 
 /// Multiplies or divides a shape by a point. The radius of a circle is scaled along with its center.
 fn stretched(a: &[Datum], divide: bool) -> SqlResult<Datum> {
     let by = point(&a[1])?;
     let factor = by.x.hypot(by.y);
-    let of = shape(&a[0])?.moved(|point| if divide { point.divided_by(by) } else { Ok(point.times(by)) })?;
-    made(match of {
+    let of =
+        shape(&a[0])?.map_points(|point| if divide { point.divided_by(by) } else { Ok(point.times(by)) })?;
+    shape_datum(match of {
         Shape::Circle(center, radius) if divide => Shape::Circle(center, radius / factor),
         Shape::Circle(center, radius) => Shape::Circle(center, radius * factor),
         other => other,
@@ -65,15 +66,17 @@ fn stretched(a: &[Datum], divide: bool) -> SqlResult<Datum> {
 
 fn joined(a: &[Datum]) -> SqlResult<Datum> {
     match (shape(&a[0])?, shape(&a[1])?) {
-        (Shape::Path(a, false), Shape::Path(b, false)) => made(Shape::Path([&a[..], &b[..]].concat(), false)),
+        (Shape::Path(a, false), Shape::Path(b, false)) => {
+            shape_datum(Shape::Path([&a[..], &b[..]].concat(), false))
+        }
         _ => Ok(Datum::Null),
     }
 }
 
 fn path(of: &Shape, closed: Option<bool>) -> SqlResult<Datum> {
     match of {
-        Shape::Path(points, own) => made(Shape::Path(points.clone(), closed.unwrap_or(*own))),
-        Shape::Polygon(points) => made(Shape::Path(points.clone(), true)),
+        Shape::Path(points, own) => shape_datum(Shape::Path(points.clone(), closed.unwrap_or(*own))),
+        Shape::Polygon(points) => shape_datum(Shape::Path(points.clone(), true)),
         _ => Err(SqlError::internal("geometric argument cannot be converted to a path")),
     }
 }
@@ -81,18 +84,23 @@ fn path(of: &Shape, closed: Option<bool>) -> SqlResult<Datum> {
 fn polygon(of: &Shape, corners: i64) -> SqlResult<Datum> {
     let invalid = |message: &str| Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
     match of {
-        Shape::Box([high, low]) => {
-            made(Shape::Polygon(vec![*low, Point::new(low.x, high.y), *high, Point::new(high.x, low.y)]))
-        }
+        Shape::Box([high, low]) => shape_datum(Shape::Polygon(vec![
+            *low,
+            Point::new(low.x, high.y),
+            *high,
+            Point::new(high.x, low.y),
+        ])),
         Shape::Path(_, false) => invalid("open path cannot be converted to polygon"),
-        Shape::Path(points, true) => made(Shape::Polygon(points.clone())),
+        Shape::Path(points, true) => shape_datum(Shape::Polygon(points.clone())),
         Shape::Circle(_, radius) if *radius == 0.0 => {
             Err(SqlError::unsupported("cannot convert circle with radius zero to polygon"))
         }
         Shape::Circle(..) if !(2..=100_000).contains(&corners) => {
             invalid("must request at least 2 points, and at most 100000")
         }
-        Shape::Circle(center, radius) => made(Shape::polygon_of_circle(*center, *radius, corners as usize)),
+        Shape::Circle(center, radius) => {
+            shape_datum(Shape::polygon_of_circle(*center, *radius, corners as usize))
+        }
         _ => Err(SqlError::internal("geometric argument cannot be converted to a polygon")),
     }
 }
@@ -101,9 +109,9 @@ fn bounds(of: &Shape) -> SqlResult<Datum> {
     // box(circle) is the inscribed box, not the bounding box.
     if let Shape::Circle(center, radius) = of {
         let by = Point::new(radius / 2_f64.sqrt(), radius / 2_f64.sqrt());
-        return made(Shape::Box([center.plus(by), center.minus(by)]));
+        return shape_datum(Shape::Box([center.plus(by), center.minus(by)]));
     }
-    perhaps(of.bounds().map(Shape::Box))
+    shape_or_null(of.bounds().map(Shape::Box))
 }
 
 /// Declares a boolean operator for each of the given pairs of geometric types.
@@ -116,7 +124,7 @@ macro_rules! asks {
 /// Declares relative-position operators, such as `<<` (strictly left of).
 macro_rules! beside {
     ($($symbol:literal),*) => {
-        &[$(asks!($symbol, |a, b| a.is_beside($symbol, b); BOX BOX, POLYGON POLYGON, CIRCLE CIRCLE)),*]
+        &[$(asks!($symbol, |a, b| a.has_relative_position($symbol, b); BOX BOX, POLYGON POLYGON, CIRCLE CIRCLE)),*]
     };
 }
 
@@ -134,25 +142,26 @@ macro_rules! distances {
     };
 }
 
-pub(super) static BESIDE: &[&[Function<Body>]] = beside!["<<", "&<", ">>", "&>", "<<|", "&<|", "|>>", "|&>"];
+pub(super) static POSITION_OPERATORS: &[&[Function<Body>]] =
+    beside!["<<", "&<", ">>", "&>", "<<|", "&<|", "|>>", "|&>"];
 
-pub(super) static SIZES: &[&[Function<Body>]] = sizes! {
+pub(super) static SIZE_COMPARISONS: &[&[Function<Body>]] = sizes! {
     "<" std::cmp::Ordering::is_lt, "<=" std::cmp::Ordering::is_le, ">" std::cmp::Ordering::is_gt,
     ">=" std::cmp::Ordering::is_ge
 };
 
-pub(super) static ASKED: &[&[Function<Body>]] = &[
+pub(super) static PREDICATES_AND_DISTANCES: &[&[Function<Body>]] = &[
     asks!("=", |a, b| a.compare_size(b).is_some_and(std::cmp::Ordering::is_eq); BOX BOX, PATH PATH, CIRCLE CIRCLE),
     asks!("=", |a, b| a.is_same(b); LSEG LSEG, LINE LINE),
     asks!("<>", |a, b| !a.is_same(b); POINT POINT, LSEG LSEG),
     asks!("<>", |a, b| a.compare_size(b).is_some_and(std::cmp::Ordering::is_ne); CIRCLE CIRCLE),
     asks!("~=", |a, b| a.is_same(b); POINT POINT, BOX BOX, POLYGON POLYGON, CIRCLE CIRCLE),
-    asks!("<<", |a, b| a.is_beside("<<", b); POINT POINT),
-    asks!(">>", |a, b| a.is_beside(">>", b); POINT POINT),
-    asks!("<<|", |a, b| a.is_beside("<<|", b); POINT POINT),
-    asks!("|>>", |a, b| a.is_beside("|>>", b); POINT POINT),
-    asks!("<^", |a, b| a.is_beside("<<|", b); POINT POINT, BOX BOX),
-    asks!(">^", |a, b| a.is_beside("|>>", b); POINT POINT, BOX BOX),
+    asks!("<<", |a, b| a.has_relative_position("<<", b); POINT POINT),
+    asks!(">>", |a, b| a.has_relative_position(">>", b); POINT POINT),
+    asks!("<<|", |a, b| a.has_relative_position("<<|", b); POINT POINT),
+    asks!("|>>", |a, b| a.has_relative_position("|>>", b); POINT POINT),
+    asks!("<^", |a, b| a.has_relative_position("<<|", b); POINT POINT, BOX BOX),
+    asks!(">^", |a, b| a.has_relative_position("|>>", b); POINT POINT, BOX BOX),
     asks!("&&", |a, b| a.overlaps(b); BOX BOX, POLYGON POLYGON, CIRCLE CIRCLE),
     asks!("?#", |a, b| a.overlaps(b); BOX BOX, LINE BOX, LINE LINE, LSEG BOX, LSEG LINE, LSEG LSEG, PATH PATH),
     asks!("@>", |a, b| a.contains(b); BOX BOX, BOX POINT, PATH POINT, POLYGON POLYGON, POLYGON POINT,
@@ -161,8 +170,8 @@ pub(super) static ASKED: &[&[Function<Body>]] = &[
         CIRCLE CIRCLE, POINT CIRCLE, POINT LINE, POINT LSEG, LSEG BOX, LSEG LINE),
     asks!("?||", |a, b| a.is_parallel(b, false); LINE LINE, LSEG LSEG),
     asks!("?-|", |a, b| a.is_parallel(b, true); LINE LINE, LSEG LSEG),
-    asks!("?-", |a, b| a.is_beside("&<|", b) && a.is_beside("|&>", b); POINT POINT),
-    asks!("?|", |a, b| a.is_beside("&<", b) && a.is_beside("&>", b); POINT POINT),
+    asks!("?-", |a, b| a.has_relative_position("&<|", b) && a.has_relative_position("|&>", b); POINT POINT),
+    asks!("?|", |a, b| a.has_relative_position("&<", b) && a.has_relative_position("&>", b); POINT POINT),
     distances!(POINT POINT, POINT LINE, LINE POINT, POINT LSEG, LSEG POINT, POINT BOX, BOX POINT, POINT PATH, PATH POINT,
         POINT POLYGON, POLYGON POINT, POINT CIRCLE, CIRCLE POINT, LINE LINE, LSEG LSEG, LSEG LINE, LINE LSEG, BOX BOX,
         BOX LSEG, LSEG BOX, PATH PATH, POLYGON POLYGON, CIRCLE CIRCLE, CIRCLE POLYGON, POLYGON CIRCLE),
@@ -191,34 +200,34 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("/", [BOX, POINT] -> BOX, |_, a| stretched(a, true)),
     function!("/", [PATH, POINT] -> PATH, |_, a| stretched(a, true)),
     function!("/", [CIRCLE, POINT] -> CIRCLE, |_, a| stretched(a, true)),
-    function!("#", [BOX, BOX] -> BOX, |_, a| perhaps(shape(&a[0])?.common(shape(&a[1])?))),
-    function!("#", [LSEG, LSEG] -> POINT, |_, a| perhaps(shape(&a[0])?.common(shape(&a[1])?))),
-    function!("#", [LINE, LINE] -> POINT, |_, a| perhaps(shape(&a[0])?.common(shape(&a[1])?))),
-    function!("#", [PATH] -> INT4, |_, a| Ok(Datum::Int4(shape(&a[0])?.count() as i32))),
-    function!("#", [POLYGON] -> INT4, |_, a| Ok(Datum::Int4(shape(&a[0])?.count() as i32))),
-    function!("##", [POINT, BOX] -> POINT, |_, a| perhaps(shape(&a[1])?.nearest_to(point(&a[0])?).map(Shape::Point))),
-    function!("##", [POINT, LSEG] -> POINT, |_, a| perhaps(shape(&a[1])?.nearest_to(point(&a[0])?).map(Shape::Point))),
-    function!("##", [POINT, LINE] -> POINT, |_, a| perhaps(shape(&a[1])?.nearest_to(point(&a[0])?).map(Shape::Point))),
-    function!("@@", [BOX] -> POINT, |_, a| perhaps(shape(&a[0])?.center().map(Shape::Point))),
-    function!("@@", [LSEG] -> POINT, |_, a| perhaps(shape(&a[0])?.center().map(Shape::Point))),
-    function!("@@", [POLYGON] -> POINT, |_, a| perhaps(shape(&a[0])?.center().map(Shape::Point))),
-    function!("@@", [CIRCLE] -> POINT, |_, a| perhaps(shape(&a[0])?.center().map(Shape::Point))),
+    function!("#", [BOX, BOX] -> BOX, |_, a| shape_or_null(shape(&a[0])?.intersection(shape(&a[1])?))),
+    function!("#", [LSEG, LSEG] -> POINT, |_, a| shape_or_null(shape(&a[0])?.intersection(shape(&a[1])?))),
+    function!("#", [LINE, LINE] -> POINT, |_, a| shape_or_null(shape(&a[0])?.intersection(shape(&a[1])?))),
+    function!("#", [PATH] -> INT4, |_, a| Ok(Datum::Int4(shape(&a[0])?.point_count() as i32))),
+    function!("#", [POLYGON] -> INT4, |_, a| Ok(Datum::Int4(shape(&a[0])?.point_count() as i32))),
+    function!("##", [POINT, BOX] -> POINT, |_, a| shape_or_null(shape(&a[1])?.nearest_to(point(&a[0])?).map(Shape::Point))),
+    function!("##", [POINT, LSEG] -> POINT, |_, a| shape_or_null(shape(&a[1])?.nearest_to(point(&a[0])?).map(Shape::Point))),
+    function!("##", [POINT, LINE] -> POINT, |_, a| shape_or_null(shape(&a[1])?.nearest_to(point(&a[0])?).map(Shape::Point))),
+    function!("@@", [BOX] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
+    function!("@@", [LSEG] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
+    function!("@@", [POLYGON] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
+    function!("@@", [CIRCLE] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
     function!("@-@", [LSEG] -> FLOAT8, |_, a| Ok(Datum::Float8(shape(&a[0])?.length()))),
     function!("@-@", [PATH] -> FLOAT8, |_, a| Ok(Datum::Float8(shape(&a[0])?.length()))),
-    function!("?-", [LSEG] -> BOOL, |_, a| Ok(Datum::Bool(shape(&a[0])?.is_level(false)))),
-    function!("?-", [LINE] -> BOOL, |_, a| Ok(Datum::Bool(shape(&a[0])?.is_level(false)))),
-    function!("?|", [LSEG] -> BOOL, |_, a| Ok(Datum::Bool(shape(&a[0])?.is_level(true)))),
-    function!("?|", [LINE] -> BOOL, |_, a| Ok(Datum::Bool(shape(&a[0])?.is_level(true)))),
+    function!("?-", [LSEG] -> BOOL, |_, a| Ok(Datum::Bool(shape(&a[0])?.is_axis_aligned(false)))),
+    function!("?-", [LINE] -> BOOL, |_, a| Ok(Datum::Bool(shape(&a[0])?.is_axis_aligned(false)))),
+    function!("?|", [LSEG] -> BOOL, |_, a| Ok(Datum::Bool(shape(&a[0])?.is_axis_aligned(true)))),
+    function!("?|", [LINE] -> BOOL, |_, a| Ok(Datum::Bool(shape(&a[0])?.is_axis_aligned(true)))),
     function!("area", [BOX] -> FLOAT8, |_, a| number(shape(&a[0])?.area())),
     function!("area", [PATH] -> FLOAT8, |_, a| number(shape(&a[0])?.area())),
     function!("area", [CIRCLE] -> FLOAT8, |_, a| number(shape(&a[0])?.area())),
-    function!("center", [BOX] -> POINT, |_, a| perhaps(shape(&a[0])?.center().map(Shape::Point))),
-    function!("center", [CIRCLE] -> POINT, |_, a| perhaps(shape(&a[0])?.center().map(Shape::Point))),
+    function!("center", [BOX] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
+    function!("center", [CIRCLE] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
     function!("length", [LSEG] -> FLOAT8, |_, a| Ok(Datum::Float8(shape(&a[0])?.length()))),
     function!("length", [PATH] -> FLOAT8, |_, a| Ok(Datum::Float8(shape(&a[0])?.length()))),
     function!("width", [BOX] -> FLOAT8, |_, a| ends(&a[0]).map(|[high, low]| Datum::Float8(high.x - low.x))),
     function!("height", [BOX] -> FLOAT8, |_, a| ends(&a[0]).map(|[high, low]| Datum::Float8(high.y - low.y))),
-    function!("diagonal", [BOX] -> LSEG, |_, a| made(Shape::Segment(ends(&a[0])?))),
+    function!("diagonal", [BOX] -> LSEG, |_, a| shape_datum(Shape::Segment(ends(&a[0])?))),
     function!("bound_box", [BOX, BOX] -> BOX, |_, a| {
         let ([a, b], [c, d]) = (ends(&a[0])?, ends(&a[1])?);
         bounds(&Shape::Polygon(vec![a, b, c, d]))
@@ -236,25 +245,25 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("isopen", [PATH] -> BOOL, |_, a| Ok(Datum::Bool(matches!(shape(&a[0])?, Shape::Path(_, false))))),
     function!("pclose", [PATH] -> PATH, |_, a| path(shape(&a[0])?, Some(true))),
     function!("popen", [PATH] -> PATH, |_, a| path(shape(&a[0])?, Some(false))),
-    function!("npoints", [PATH] -> INT4, |_, a| Ok(Datum::Int4(shape(&a[0])?.count() as i32))),
-    function!("npoints", [POLYGON] -> INT4, |_, a| Ok(Datum::Int4(shape(&a[0])?.count() as i32))),
-    function!("point", [FLOAT8, FLOAT8] -> POINT, |_, a| made(Shape::Point(Point::new(float(&a[0]), float(&a[1]))))),
-    function!("point", [BOX] -> POINT, |_, a| perhaps(shape(&a[0])?.center().map(Shape::Point))),
-    function!("point", [LSEG] -> POINT, |_, a| perhaps(shape(&a[0])?.center().map(Shape::Point))),
-    function!("point", [POLYGON] -> POINT, |_, a| perhaps(shape(&a[0])?.center().map(Shape::Point))),
-    function!("point", [CIRCLE] -> POINT, |_, a| perhaps(shape(&a[0])?.center().map(Shape::Point))),
+    function!("npoints", [PATH] -> INT4, |_, a| Ok(Datum::Int4(shape(&a[0])?.point_count() as i32))),
+    function!("npoints", [POLYGON] -> INT4, |_, a| Ok(Datum::Int4(shape(&a[0])?.point_count() as i32))),
+    function!("point", [FLOAT8, FLOAT8] -> POINT, |_, a| shape_datum(Shape::Point(Point::new(float(&a[0]), float(&a[1]))))),
+    function!("point", [BOX] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
+    function!("point", [LSEG] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
+    function!("point", [POLYGON] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
+    function!("point", [CIRCLE] -> POINT, |_, a| shape_or_null(shape(&a[0])?.center().map(Shape::Point))),
     function!("line", [POINT, POINT] -> LINE, |_, a| {
         let (a, b) = (point(&a[0])?, point(&a[1])?);
         if Shape::Point(a).is_same(&Shape::Point(b)) {
             let message = "invalid line specification: must be two distinct points";
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
         }
-        made(line_through(a, slope(a, b)))
+        shape_datum(line_through(a, slope(a, b)))
     }),
-    function!("lseg", [POINT, POINT] -> LSEG, |_, a| made(Shape::Segment([point(&a[0])?, point(&a[1])?]))),
-    function!("lseg", [BOX] -> LSEG, |_, a| made(Shape::Segment(ends(&a[0])?))),
-    function!("box", [POINT, POINT] -> BOX, |_, a| made(Shape::box_of(point(&a[0])?, point(&a[1])?))),
-    function!("box", [POINT] -> BOX, |_, a| made(Shape::box_of(point(&a[0])?, point(&a[0])?))),
+    function!("lseg", [POINT, POINT] -> LSEG, |_, a| shape_datum(Shape::Segment([point(&a[0])?, point(&a[1])?]))),
+    function!("lseg", [BOX] -> LSEG, |_, a| shape_datum(Shape::Segment(ends(&a[0])?))),
+    function!("box", [POINT, POINT] -> BOX, |_, a| shape_datum(Shape::box_from_corners(point(&a[0])?, point(&a[1])?))),
+    function!("box", [POINT] -> BOX, |_, a| shape_datum(Shape::box_from_corners(point(&a[0])?, point(&a[0])?))),
     function!("box", [POLYGON] -> BOX, |_, a| bounds(shape(&a[0])?)),
     function!("box", [CIRCLE] -> BOX, |_, a| bounds(shape(&a[0])?)),
     function!("path", [POLYGON] -> PATH, |_, a| path(shape(&a[0])?, None)),
@@ -267,12 +276,12 @@ pub(super) static ALL: &[Function<Body>] = &[
         if radius < 0.0 {
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "a circle's radius cannot be negative"));
         }
-        made(Shape::Circle(point(&a[0])?, radius))
+        shape_datum(Shape::Circle(point(&a[0])?, radius))
     }),
     function!("circle", [BOX] -> CIRCLE, |_, a| {
         let [high, low] = ends(&a[0])?;
         let center = Point::new((high.x + low.x) / 2.0, (high.y + low.y) / 2.0);
-        made(Shape::Circle(center, (high.x - center.x).hypot(high.y - center.y)))
+        shape_datum(Shape::Circle(center, (high.x - center.x).hypot(high.y - center.y)))
     }),
-    function!("circle", [POLYGON] -> CIRCLE, |_, a| perhaps(shape(&a[0])?.circle_about())),
+    function!("circle", [POLYGON] -> CIRCLE, |_, a| shape_or_null(shape(&a[0])?.approximating_circle())),
 ];

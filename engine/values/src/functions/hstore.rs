@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::args::text;
 use super::{Body, Call, Function, RowsFunction, one_column};
-use crate::hstore::{Pairs, json, of_array, of_pairs, paired, parse, text as written};
+use crate::hstore::{Pairs, from_text_array, json, key_value_pair, normalize_pairs, parse, text as written};
 use crate::{
     Array, Datum, Dimension, RowField, SqlError, SqlResult, SqlType, decode_text, function, sqlstate, text_of,
 };
@@ -13,8 +13,8 @@ fn pairs(datum: &Datum) -> SqlResult<Pairs> {
     parse(text(datum))
 }
 
-fn made(pairs: Pairs) -> SqlResult<Datum> {
-    Ok(Datum::text(written(&of_pairs(pairs))))
+fn hstore_datum(pairs: Pairs) -> SqlResult<Datum> {
+    Ok(Datum::text(written(&normalize_pairs(pairs))))
 }
 
 fn texts(datum: &Datum) -> Vec<Option<String>> {
@@ -22,7 +22,7 @@ fn texts(datum: &Datum) -> Vec<Option<String>> {
     items.iter().map(|item| item.as_str().map(str::to_owned)).collect()
 }
 
-fn perhaps(value: Option<&str>) -> Datum {
+fn text_or_null(value: Option<&str>) -> Datum {
     value.map_or(Datum::Null, Datum::text)
 }
 
@@ -39,7 +39,7 @@ fn get<'p>(pairs: &'p Pairs, name: &str) -> Option<&'p Option<String>> {
 fn chosen(of: &Datum, names: &[Option<String>], among: bool) -> SqlResult<Datum> {
     let mut all = pairs(of)?;
     all.retain(|(name, _)| names.iter().flatten().any(|one| one == name) == among);
-    made(all)
+    hstore_datum(all)
 }
 
 fn has(of: &Datum, names: &Datum, every: bool) -> SqlResult<Datum> {
@@ -66,18 +66,25 @@ fn of_arrays(a: &[Datum]) -> SqlResult<Datum> {
         return wrong("arrays must have same bounds");
     }
     let value = |n: usize| values.map_or(&Datum::Null, |values| &values.items[n]);
-    made(names.items.iter().enumerate().map(|(n, name)| paired(name, value(n))).collect::<SqlResult<_>>()?)
+    hstore_datum(
+        names
+            .items
+            .iter()
+            .enumerate()
+            .map(|(n, name)| key_value_pair(name, value(n)))
+            .collect::<SqlResult<_>>()?,
+    )
 }
 
 fn without_pairs(a: &[Datum]) -> SqlResult<Datum> {
     let gone = pairs(&a[1])?;
-    made(pairs(&a[0])?.into_iter().filter(|(name, value)| get(&gone, name) != Some(value)).collect())
+    hstore_datum(pairs(&a[0])?.into_iter().filter(|(name, value)| get(&gone, name) != Some(value)).collect())
 }
 
 /// Returns the values for an array of keys, as an array with the same dimensions.
 fn values_of(a: &[Datum]) -> SqlResult<Datum> {
     let (all, Some(names)) = (pairs(&a[0])?, a[1].as_array()) else { return Ok(Datum::Null) };
-    let value = |name: &Datum| perhaps(name.as_str().and_then(|name| get(&all, name)?.as_deref()));
+    let value = |name: &Datum| text_or_null(name.as_str().and_then(|name| get(&all, name)?.as_deref()));
     let items = names.items.iter().map(value).collect();
     Ok(Datum::array(Array { element: SqlType::TEXT, dims: names.dims.clone(), items }))
 }
@@ -85,7 +92,8 @@ fn values_of(a: &[Datum]) -> SqlResult<Datum> {
 /// Converts an hstore to an array of alternating keys and values, or to a two-column matrix.
 fn as_array(of: &Datum, is_matrix: bool) -> SqlResult<Datum> {
     let all = pairs(of)?;
-    let items = all.iter().flat_map(|(name, value)| [Datum::text(name.as_str()), perhaps(value.as_deref())]);
+    let items =
+        all.iter().flat_map(|(name, value)| [Datum::text(name.as_str()), text_or_null(value.as_deref())]);
     if !is_matrix || all.is_empty() {
         return list(items);
     }
@@ -98,13 +106,13 @@ fn of_row(cx: &Call<'_>, row: &Datum) -> SqlResult<Datum> {
     let Some(row) = row.as_record() else {
         let shape = cx.row_shape(cx.types[0]);
         return shape.map_or(Ok(Datum::Null), |shape| {
-            made(shape.fields.iter().map(|field| (field.name.clone(), None)).collect())
+            hstore_datum(shape.fields.iter().map(|field| (field.name.clone(), None)).collect())
         });
     };
     let pair = |(field, value): (&RowField, &Datum)| {
         (field.name.clone(), (!value.is_null()).then(|| text_of(value, field.ty, cx)))
     };
-    made(row.shape.fields.iter().zip(&row.values).map(pair).collect())
+    hstore_datum(row.shape.fields.iter().zip(&row.values).map(pair).collect())
 }
 
 /// Implements `populate_record`: replaces the fields of a record that match keys of the hstore.
@@ -136,7 +144,7 @@ fn assigned(a: &[Datum]) -> SqlResult<Datum> {
     };
     let mut all = pairs(&a[0])?;
     all.insert(0, (name.to_owned(), a[2].as_str().map(str::to_owned)));
-    made(all)
+    hstore_datum(all)
 }
 
 fn as_json(cx: &Call<'_>, of: &Datum, is_loose: bool) -> SqlResult<Datum> {
@@ -145,9 +153,9 @@ fn as_json(cx: &Call<'_>, of: &Datum, is_loose: bool) -> SqlResult<Datum> {
 
 pub(super) static ALL: &[Function<Body>] = &[
     function!("->", [HSTORE, TEXT] -> TEXT, |_, a| {
-        Ok(perhaps(get(&pairs(&a[0])?, text(&a[1])).and_then(|value| value.as_deref())))
+        Ok(text_or_null(get(&pairs(&a[0])?, text(&a[1])).and_then(|value| value.as_deref())))
     }),
-    function!("||", [HSTORE, HSTORE] -> HSTORE, |_, a| made([pairs(&a[1])?, pairs(&a[0])?].concat())),
+    function!("||", [HSTORE, HSTORE] -> HSTORE, |_, a| hstore_datum([pairs(&a[1])?, pairs(&a[0])?].concat())),
     function!("?", [HSTORE, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(get(&pairs(&a[0])?, text(&a[1])).is_some()))),
     function!("?&", [HSTORE, TEXT_ARRAY] -> BOOL, |_, a| has(&a[0], &a[1], true)),
     function!("?|", [HSTORE, TEXT_ARRAY] -> BOOL, |_, a| has(&a[0], &a[1], false)),
@@ -166,19 +174,19 @@ pub(super) static ALL: &[Function<Body>] = &[
     Function {
         strict: false,
         ..function!("hstore", [TEXT, TEXT] -> HSTORE, |_, a| match a[0].as_str() {
-            Some(name) => made(vec![(name.to_owned(), a[1].as_str().map(str::to_owned))]),
+            Some(name) => hstore_datum(vec![(name.to_owned(), a[1].as_str().map(str::to_owned))]),
             None => Ok(Datum::Null),
         })
     },
     function!(nullable "hstore", [TEXT_ARRAY, TEXT_ARRAY] -> HSTORE, |_, a| of_arrays(a)),
-    function!("hstore", [TEXT_ARRAY] -> HSTORE, |_, a| a[0].as_array().map_or(Ok(Datum::Null), of_array)),
+    function!("hstore", [TEXT_ARRAY] -> HSTORE, |_, a| a[0].as_array().map_or(Ok(Datum::Null), from_text_array)),
     function!("hstore_to_array", [HSTORE] -> TEXT_ARRAY, |_, a| as_array(&a[0], false)),
     function!("hstore_to_matrix", [HSTORE] -> TEXT_ARRAY, |_, a| as_array(&a[0], true)),
     function!("exists_all", [HSTORE, TEXT_ARRAY] -> BOOL, |_, a| has(&a[0], &a[1], true)),
     function!("exists_any", [HSTORE, TEXT_ARRAY] -> BOOL, |_, a| has(&a[0], &a[1], false)),
     function!("delete", [HSTORE, HSTORE] -> HSTORE, |_, a| without_pairs(a)),
     function!("akeys", [HSTORE] -> TEXT_ARRAY, |_, a| list(pairs(&a[0])?.into_iter().map(|(name, _)| Datum::text(name)))),
-    function!("avals", [HSTORE] -> TEXT_ARRAY, |_, a| list(pairs(&a[0])?.iter().map(|(_, value)| perhaps(value.as_deref())))),
+    function!("avals", [HSTORE] -> TEXT_ARRAY, |_, a| list(pairs(&a[0])?.iter().map(|(_, value)| text_or_null(value.as_deref())))),
     function!("exist", [HSTORE, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(get(&pairs(&a[0])?, text(&a[1])).is_some()))),
     function!("defined", [HSTORE, TEXT] -> BOOL, |_, a| {
         Ok(Datum::Bool(get(&pairs(&a[0])?, text(&a[1])).is_some_and(Option::is_some)))
@@ -197,12 +205,12 @@ pub(super) static ROWS: &[RowsFunction] = &[
         Ok(Box::new(pairs(&a[0])?.into_iter().map(|(name, _)| Ok(vec![Datum::text(name)]))))
     })),
     one_column(function!("svals", [HSTORE] -> TEXT, |_, a| {
-        Ok(Box::new(pairs(&a[0])?.into_iter().map(|(_, value)| Ok(vec![perhaps(value.as_deref())]))))
+        Ok(Box::new(pairs(&a[0])?.into_iter().map(|(_, value)| Ok(vec![text_or_null(value.as_deref())]))))
     })),
     RowsFunction {
         columns: &[("key", SqlType::TEXT), ("value", SqlType::TEXT)],
         ..one_column(function!("each", [HSTORE] -> RECORD, |_, a| {
-            let row = |(name, value): (String, Option<String>)| Ok(vec![Datum::text(name), perhaps(value.as_deref())]);
+            let row = |(name, value): (String, Option<String>)| Ok(vec![Datum::text(name), text_or_null(value.as_deref())]);
             Ok(Box::new(pairs(&a[0])?.into_iter().map(row)))
         }))
     },

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use super::{Body, Call, Function, Rows, RowsBody, RowsFunction, one_column};
-use crate::json::{Document, Json, Opened, append_lines, node_of, populated, without_nulls};
+use crate::json::{
+    Document, Json, JsonContents, append_json_with_newlines, datum_to_node, populate_record, without_nulls,
+};
 use crate::{Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 const NO_ROW_TYPE: &str = "Provide a non-null record argument, or call the function in the FROM clause using a column \
@@ -28,7 +30,7 @@ fn part(found: Option<Document<'_>>) -> SqlResult<Datum> {
 
 /// Converts an extracted JSON value to text, or to NULL if nothing was found.
 fn text_part(found: Option<Document<'_>>) -> SqlResult<Datum> {
-    let text = found.map_or(Ok(None), Document::shown)?;
+    let text = found.map_or(Ok(None), Document::to_sql_text)?;
     Ok(text.map_or(Datum::Null, Datum::text))
 }
 
@@ -60,10 +62,10 @@ fn at_path(a: &[Datum]) -> SqlResult<Option<Document<'_>>> {
 fn type_name(a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(match document(a)? {
         Document::Encoded(json) => json.type_name(),
-        json => match json.open()? {
-            Opened::Scalar(name) => name,
-            Opened::Array(_) => "array",
-            Opened::Object(_) => "object",
+        json => match json.contents()? {
+            JsonContents::Scalar(name) => name,
+            JsonContents::Array(_) => "array",
+            JsonContents::Object(_) => "object",
         },
     }))
 }
@@ -71,9 +73,9 @@ fn type_name(a: &[Datum]) -> SqlResult<Datum> {
 fn array_length(a: &[Datum]) -> SqlResult<Datum> {
     let len = match document(a)? {
         Document::Encoded(Json::Array(items)) => items.len(),
-        json => match json.open()? {
-            Opened::Array(items) => items.len(),
-            Opened::Object(_) => return Err(invalid("cannot get array length of a non-array")),
+        json => match json.contents()? {
+            JsonContents::Array(items) => items.len(),
+            JsonContents::Object(_) => return Err(invalid("cannot get array length of a non-array")),
             _ => return Err(invalid("cannot get array length of a scalar")),
         },
     };
@@ -86,10 +88,10 @@ fn column(values: Vec<Datum>) -> Rows {
 
 fn elements(a: &[Datum], as_text: bool) -> SqlResult<Rows> {
     let suffix = if as_text { "_text" } else { "" };
-    let items = match document(a)?.open()? {
-        Opened::Array(items) => items,
+    let items = match document(a)?.contents()? {
+        JsonContents::Array(items) => items,
         other => {
-            let is_object = matches!(other, Opened::Object(_));
+            let is_object = matches!(other, JsonContents::Object(_));
             return Err(invalid(match (is_jsonb(a), is_object) {
                 (true, true) => "cannot extract elements from an object".to_owned(),
                 (true, false) => "cannot extract elements from a scalar".to_owned(),
@@ -103,13 +105,13 @@ fn elements(a: &[Datum], as_text: bool) -> SqlResult<Rows> {
 }
 
 fn each(a: &[Datum], as_text: bool) -> SqlResult<Rows> {
-    let members = match document(a)?.open()? {
-        Opened::Object(members) => members,
+    let members = match document(a)?.contents()? {
+        JsonContents::Object(members) => members,
         _ if is_jsonb(a) => {
             let suffix = if as_text { "_text" } else { "" };
             return Err(invalid(format!("cannot call jsonb_each{suffix} on a non-object")));
         }
-        Opened::Array(_) => return Err(invalid("cannot deconstruct an array as an object")),
+        JsonContents::Array(_) => return Err(invalid("cannot deconstruct an array as an object")),
         _ => return Err(invalid("cannot deconstruct a scalar")),
     };
     let row = |(key, value): (std::borrow::Cow<'_, str>, Document<'_>)| {
@@ -122,9 +124,11 @@ fn each(a: &[Datum], as_text: bool) -> SqlResult<Rows> {
 
 fn keys(a: &[Datum]) -> SqlResult<Rows> {
     let name = if is_jsonb(a) { "jsonb_object_keys" } else { "json_object_keys" };
-    match document(a)?.open()? {
-        Opened::Object(members) => Ok(column(members.into_iter().map(|(key, _)| Datum::text(key)).collect())),
-        Opened::Array(_) => Err(invalid(format!("cannot call {name} on an array"))),
+    match document(a)?.contents()? {
+        JsonContents::Object(members) => {
+            Ok(column(members.into_iter().map(|(key, _)| Datum::text(key)).collect()))
+        }
+        JsonContents::Array(_) => Err(invalid(format!("cannot call {name} on an array"))),
         _ => Err(invalid(format!("cannot call {name} on a scalar"))),
     }
 }
@@ -149,7 +153,7 @@ fn records(cx: &Call<'_>, a: &[Datum], name: &str, objects: &[Document<'_>]) -> 
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
         }
     };
-    objects.iter().map(|object| populated(*object, &shape, base, cx)).collect()
+    objects.iter().map(|object| populate_record(*object, &shape, base, cx)).collect()
 }
 
 fn record(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
@@ -176,7 +180,11 @@ fn declared(cx: &Call<'_>, name: &str, objects: &[Document<'_>]) -> SqlResult<Ro
         let message = format!("could not determine row type for result of {name}");
         SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).hint(NO_ROW_TYPE)
     })?;
-    objects.iter().map(|object| populated(*object, shape, None, cx)).collect::<SqlResult<_>>().map(column)
+    objects
+        .iter()
+        .map(|object| populate_record(*object, shape, None, cx))
+        .collect::<SqlResult<_>>()
+        .map(column)
 }
 
 fn to_record(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
@@ -192,23 +200,23 @@ fn to_record_set(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
 /// Returns the elements of a JSON array, and checks that each is an object.
 fn objects<'a>(array: Document<'a>, name: &str) -> SqlResult<Vec<Document<'a>>> {
     let is_object = |item: &Document<'_>| match item {
-        Document::Written(text) => text.starts_with('{'),
+        Document::JsonText(text) => text.starts_with('{'),
         Document::Encoded(json) => matches!(json, Json::Object(_)),
     };
-    match array.open()? {
-        Opened::Array(items) if items.iter().all(is_object) => Ok(items),
-        Opened::Array(_) => Err(invalid(format!("argument of {name} must be an array of objects"))),
+    match array.contents()? {
+        JsonContents::Array(items) if items.iter().all(is_object) => Ok(items),
+        JsonContents::Array(_) => Err(invalid(format!("argument of {name} must be an array of objects"))),
         _ if matches!(array, Document::Encoded(_)) => {
             Err(invalid(format!("cannot call {name} on a non-array")))
         }
-        Opened::Object(_) => Err(invalid(format!("cannot call {name} on an object"))),
-        Opened::Scalar(_) => Err(invalid(format!("cannot call {name} on a scalar"))),
+        JsonContents::Object(_) => Err(invalid(format!("cannot call {name} on an object"))),
+        JsonContents::Scalar(_) => Err(invalid(format!("cannot call {name} on a scalar"))),
     }
 }
 
 fn to_json(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (mut text, lines) = (String::new(), a.get(1).is_some_and(Datum::is_true));
-    append_lines(&a[0], cx.types[0], cx, lines, &mut text)?;
+    append_json_with_newlines(&a[0], cx.types[0], cx, lines, &mut text)?;
     Ok(Datum::text(text))
 }
 
@@ -245,14 +253,14 @@ pub(super) static ALL: &[Function<Body>] = common! {
 };
 
 /// The functions that convert any SQL value to JSON.
-pub(super) static MADE: &[Function<Body>] = &[
+pub(super) static TO_JSON_FUNCTIONS: &[Function<Body>] = &[
     function!(stable "to_json", [ANYELEMENT] -> JSON, to_json),
     function!(stable "array_to_json", [ANYARRAY] -> JSON, to_json),
     function!(stable "array_to_json", [ANYARRAY, BOOL] -> JSON, to_json),
     function!(stable "row_to_json", [RECORD] -> JSON, to_json),
     function!(stable "row_to_json", [RECORD, BOOL] -> JSON, to_json),
     function!(stable "to_jsonb", [ANYELEMENT] -> JSONB, |cx, a| {
-        node_of(&a[0], cx.types[0], cx)?.encode().map(Datum::Jsonb)
+        datum_to_node(&a[0], cx.types[0], cx)?.encode().map(Datum::Jsonb)
     }),
 ];
 

@@ -1,7 +1,7 @@
 //! Functions that build JSON objects and arrays from their arguments.
 
 use super::{Body, Call, Function};
-use crate::json::{Node, append_json, json_key, node_of, quote};
+use crate::json::{Node, append_json, datum_to_node, json_key, quote};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, oids, sqlstate};
 
 fn invalid(message: impl Into<String>) -> SqlError {
@@ -16,7 +16,7 @@ fn is_jsonb(cx: &Call<'_>) -> bool {
 fn build_array(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let items = a.iter().enumerate().map(|(n, item)| (item, type_of(cx, n)));
     if is_jsonb(cx) {
-        let nodes = items.map(|(item, ty)| node_of(item, ty, cx)).collect::<SqlResult<_>>()?;
+        let nodes = items.map(|(item, ty)| datum_to_node(item, ty, cx)).collect::<SqlResult<_>>()?;
         return Node::Array(nodes).encode().map(Datum::Jsonb);
     }
     let mut text = "[".to_owned();
@@ -50,7 +50,7 @@ fn build_object(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
         key => json_key(key, type_of(cx, n), cx),
     };
     if is_jsonb(cx) {
-        let member = |n: usize| Ok((key(n)?.into(), node_of(&a[n + 1], type_of(cx, n + 1), cx)?));
+        let member = |n: usize| Ok((key(n)?.into(), datum_to_node(&a[n + 1], type_of(cx, n + 1), cx)?));
         let members = (0..a.len()).step_by(2).map(member).collect::<SqlResult<_>>()?;
         return Node::Object(members).encode().map(Datum::Jsonb);
     }

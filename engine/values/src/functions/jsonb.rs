@@ -1,7 +1,7 @@
 //! Functions and operators that exist for jsonb but not for json.
 
 use super::{Body, Function};
-use crate::json::{Change, Json, Jsonb, Node, Step, concatenated, contains, pretty, set};
+use crate::json::{Change, Json, Jsonb, Node, Step, concatenated, contains, pretty, set_path};
 use crate::{Datum, SqlError, SqlResult, function, sqlstate};
 
 fn json(datum: &Datum) -> SqlResult<Json<'_>> {
@@ -31,7 +31,7 @@ fn steps(datum: &Datum) -> SqlResult<Vec<Step<'_>>> {
 }
 
 fn change(a: &[Datum], change: Change<'_>) -> SqlResult<Datum> {
-    made(set(json(&a[0])?, &steps(&a[1])?, change))
+    made(set_path(json(&a[0])?, &steps(&a[1])?, change))
 }
 
 fn replace(a: &[Datum]) -> SqlResult<Datum> {

@@ -2,11 +2,16 @@
 
 use super::{Body, Call, Function, Rows, RowsBody, RowsFunction, Volatility, one_column};
 use crate::json::{Json, Jsonb, Node};
-use crate::jsonpath::{Run, Wanted};
+use crate::jsonpath::{PathEvaluation, ResultMode};
 use crate::{Datum, SqlError, SqlResult, function};
 
 /// Evaluates a jsonpath. The arguments are the target, the path, and optionally `vars` and `silent`.
-fn search(cx: &Call<'_>, a: &[Datum], zoned: bool, wanted: Wanted) -> SqlResult<(Option<bool>, Vec<Jsonb>)> {
+fn search(
+    cx: &Call<'_>,
+    a: &[Datum],
+    zoned: bool,
+    wanted: ResultMode,
+) -> SqlResult<(Option<bool>, Vec<Jsonb>)> {
     let (Datum::Jsonb(target), Datum::JsonPath(path)) = (&a[0], &a[1]) else {
         return Err(SqlError::internal("jsonpath function called with arguments of the wrong type"));
     };
@@ -16,12 +21,13 @@ fn search(cx: &Call<'_>, a: &[Datum], zoned: bool, wanted: Wanted) -> SqlResult<
         _ => none.root(),
     };
     let silent = a.get(3).is_some_and(Datum::is_true);
-    let run = Run { path, root: target.root(), variables, silent, zoned, formatting: cx.formatting };
+    let run =
+        PathEvaluation { path, root: target.root(), variables, silent, zoned, formatting: cx.formatting };
     run.search(wanted)
 }
 
 fn exists(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
-    Ok(search(cx, a, zoned, Wanted::Any)?.0.map_or(Datum::Null, Datum::Bool))
+    Ok(search(cx, a, zoned, ResultMode::Any)?.0.map_or(Datum::Null, Datum::Bool))
 }
 
 fn matches(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
@@ -39,7 +45,7 @@ fn matches(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {
 }
 
 fn all(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Vec<Jsonb>> {
-    Ok(search(cx, a, zoned, Wanted::All)?.1)
+    Ok(search(cx, a, zoned, ResultMode::All)?.1)
 }
 
 fn array(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Datum> {

@@ -2,11 +2,11 @@
 
 use super::args::numeric;
 use super::{Body, Call, Function};
-use crate::lsn::{lsn, place};
+use crate::lsn::{lsn, lsn_from_stored};
 use crate::{Datum, Numeric, SqlError, SqlResult, function, sqlstate};
 
 fn of(d: &Datum) -> u64 {
-    place(d.as_i64().unwrap_or_default())
+    lsn_from_stored(d.as_i64().unwrap_or_default())
 }
 
 fn distance(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {

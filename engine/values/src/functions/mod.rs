@@ -169,7 +169,7 @@ pub fn all() -> impl Iterator<Item = &'static Function<Body>> {
         geometry::ALL,
         hstore::ALL,
         json::ALL,
-        json::MADE,
+        json::TO_JSON_FUNCTIONS,
         json_build::ALL,
         jsonb::ALL,
         jsonpath::ALL,
@@ -182,17 +182,22 @@ pub fn all() -> impl Iterator<Item = &'static Function<Body>> {
         patterns::ALL,
         ranges::ALL,
         ranges::CONSTRUCTORS,
-        ranges::QUESTIONS,
-        ranges::TESTS,
+        ranges::ACCESSORS,
+        ranges::BOOLEAN_OPERATORS,
         regexp::ALL,
         send::ALL,
         snapshots::ALL,
         strings::ALL,
         textsearch::ALL,
-        textsearch::CONFIGURED,
+        textsearch::WITH_REGCONFIG,
     ]
     .into_iter()
-    .chain([geometry::ASKED, geometry::BESIDE, geometry::SIZES].into_iter().flatten().copied())
+    .chain(
+        [geometry::PREDICATES_AND_DISTANCES, geometry::POSITION_OPERATORS, geometry::SIZE_COMPARISONS]
+            .into_iter()
+            .flatten()
+            .copied(),
+    )
     .flatten()
 }
 

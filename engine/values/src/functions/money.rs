@@ -1,6 +1,6 @@
 //! Arithmetic operators for the money type.
 
-use super::args::{count, float, int};
+use super::args::{float, int, raw_integer};
 use super::{Body, Function};
 use crate::{Datum, SqlError, SqlResult, function};
 
@@ -19,8 +19,8 @@ fn rounded(cents: f64) -> SqlResult<Datum> {
 fn product(a: &[Datum]) -> SqlResult<Datum> {
     let (amount, factor) = if matches!(a[0], Datum::Money(_)) { (&a[0], &a[1]) } else { (&a[1], &a[0]) };
     match factor {
-        Datum::Float4(_) | Datum::Float8(_) => rounded(count(amount) as f64 * float(factor)),
-        _ => checked(count(amount).checked_mul(int(factor))),
+        Datum::Float4(_) | Datum::Float8(_) => rounded(raw_integer(amount) as f64 * float(factor)),
+        _ => checked(raw_integer(amount).checked_mul(int(factor))),
     }
 }
 
@@ -28,18 +28,18 @@ fn product(a: &[Datum]) -> SqlResult<Datum> {
 fn quotient(a: &[Datum]) -> SqlResult<Datum> {
     match &a[1] {
         Datum::Float4(_) | Datum::Float8(_) if float(&a[1]) == 0.0 => Err(SqlError::division_by_zero()),
-        Datum::Float4(_) | Datum::Float8(_) => rounded(count(&a[0]) as f64 / float(&a[1])),
+        Datum::Float4(_) | Datum::Float8(_) => rounded(raw_integer(&a[0]) as f64 / float(&a[1])),
         _ if int(&a[1]) == 0 => Err(SqlError::division_by_zero()),
-        _ => checked(count(&a[0]).checked_div(int(&a[1]))),
+        _ => checked(raw_integer(&a[0]).checked_div(int(&a[1]))),
     }
 }
 
 pub(super) static ALL: &[Function<Body>] = &[
-    function!("+", [MONEY, MONEY] -> MONEY, |_, a| checked(count(&a[0]).checked_add(count(&a[1])))),
-    function!("-", [MONEY, MONEY] -> MONEY, |_, a| checked(count(&a[0]).checked_sub(count(&a[1])))),
-    function!("/", [MONEY, MONEY] -> FLOAT8, |_, a| match count(&a[1]) {
+    function!("+", [MONEY, MONEY] -> MONEY, |_, a| checked(raw_integer(&a[0]).checked_add(raw_integer(&a[1])))),
+    function!("-", [MONEY, MONEY] -> MONEY, |_, a| checked(raw_integer(&a[0]).checked_sub(raw_integer(&a[1])))),
+    function!("/", [MONEY, MONEY] -> FLOAT8, |_, a| match raw_integer(&a[1]) {
         0 => Err(SqlError::division_by_zero()),
-        by => Ok(Datum::Float8(count(&a[0]) as f64 / by as f64)),
+        by => Ok(Datum::Float8(raw_integer(&a[0]) as f64 / by as f64)),
     }),
     function!("*", [MONEY, FLOAT8] -> MONEY, |_, a| product(a)),
     function!("*", [MONEY, FLOAT4] -> MONEY, |_, a| product(a)),

@@ -86,8 +86,8 @@ pub(super) static ALL: &[Function<Body>] = &[
         truth(a.contains(b) || b.contains(a))
     }),
     function!("~", [INET] -> INET, |_, a| made(inet(&a[0])?.complement())),
-    function!("&", [INET, INET] -> INET, |_, a| made(inet(&a[0])?.joined(inet(&a[1])?, "AND", |a, b| a & b)?)),
-    function!("|", [INET, INET] -> INET, |_, a| made(inet(&a[0])?.joined(inet(&a[1])?, "OR", |a, b| a | b)?)),
+    function!("&", [INET, INET] -> INET, |_, a| made(inet(&a[0])?.bitwise_combine(inet(&a[1])?, "AND", |a, b| a & b)?)),
+    function!("|", [INET, INET] -> INET, |_, a| made(inet(&a[0])?.bitwise_combine(inet(&a[1])?, "OR", |a, b| a | b)?)),
     function!("+", [INET, INT8] -> INET, |_, a| made(inet(&a[0])?.plus(number(&a[1]))?)),
     function!("+", [INT8, INET] -> INET, |_, a| made(inet(&a[1])?.plus(number(&a[0]))?)),
     function!("-", [INET, INT8] -> INET, |_, a| made(inet(&a[0])?.plus(number(&a[1]).saturating_neg())?)),

@@ -57,7 +57,7 @@ fn column_size(value: &Datum, ty: SqlType) -> SqlResult<Datum> {
         return Ok(Datum::Int4(i32::from(ty.len())));
     }
     let len = row::stored(value, ty).len();
-    args::number(len + if len < 127 { 1 } else { 4 })
+    args::int4_from_usize(len + if len < 127 { 1 } else { 4 })
 }
 
 /// The transition function `int2_sum` and `int4_sum`: adds a value to the running sum, skipping NULLs.

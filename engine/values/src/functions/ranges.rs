@@ -2,8 +2,8 @@
 
 use super::{Body, Call, Function, Rows, RowsFunction, one_column};
 use crate::range::{
-    Bound, Multirange, Range, contains, difference, ends_by, intersection, is_adjacent, is_before, overlaps,
-    starts_from,
+    Bound, Multirange, Range, contains, difference, does_not_extend_left, does_not_extend_right,
+    intersection, is_adjacent, is_before, overlaps,
 };
 use crate::{Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
@@ -99,7 +99,7 @@ fn has_value(whole: &Datum, value: &Datum) -> SqlResult<Datum> {
     let parts = parts(whole)?;
     // Find the first range that does not end below the value.
     let at = parts.partition_point(|range| range.is_below(value));
-    truth(parts.get(at).is_some_and(|range| range.has(value)))
+    truth(parts.get(at).is_some_and(|range| range.contains_value(value)))
 }
 
 fn merged(parts: &[Range], element: SqlType) -> SqlResult<Range> {
@@ -128,14 +128,14 @@ macro_rules! tests {
     };
 }
 
-pub(super) static TESTS: &[Function<Body>] = tests! {
+pub(super) static BOOLEAN_OPERATORS: &[Function<Body>] = tests! {
     "@>" CONTAINS;
     "<@" IS_CONTAINED;
     "&&" overlaps;
     "<<" is_before;
     ">>" IS_AFTER;
-    "&<" ends_by;
-    "&>" starts_from;
+    "&<" does_not_extend_right;
+    "&>" does_not_extend_left;
     "-|-" is_adjacent;
 };
 
@@ -170,7 +170,7 @@ macro_rules! questions {
     };
 }
 
-pub(super) static QUESTIONS: &[Function<Body>] = questions! {
+pub(super) static ACCESSORS: &[Function<Body>] = questions! {
     "lower" ANYELEMENT |_, a| lower(a);
     "upper" ANYELEMENT |_, a| upper(a);
     "isempty" BOOL |_, a| truth(parts(&a[0])?.is_empty());

@@ -1,8 +1,8 @@
 //! Regular expression functions. Positions are 1-based and count characters.
 
-use super::args::{int, number, text};
+use super::args::{int, int4_from_usize, text};
 use super::{Body, Call, Function, Rows, RowsFunction, one_column};
-use crate::regular::{Flags, Found, Regex, compile, similar_to_regular};
+use crate::regular::{Flags, Regex, RegexMatch, compile, similar_to_regex};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 /// Parses the optional flags in argument `n`.
@@ -44,11 +44,11 @@ fn all<'t>(
     regex: &'t Regex,
     text: &'t str,
     start: Option<usize>,
-) -> impl Iterator<Item = SqlResult<Found<'t>>> {
+) -> impl Iterator<Item = SqlResult<RegexMatch<'t>>> {
     let mut next = start;
     std::iter::from_fn(move || {
         let found = regex.find(text, next.take()?).transpose()?;
-        next = found.as_ref().ok().map(Found::whole).and_then(|whole| match whole.is_empty() {
+        next = found.as_ref().ok().map(RegexMatch::whole).and_then(|whole| match whole.is_empty() {
             false => Some(whole.end),
             true => text[whole.end..].chars().next().map(|c| whole.end + c.len_utf8()),
         });
@@ -57,9 +57,10 @@ fn all<'t>(
 }
 
 /// Returns the capture groups as a text array, or the whole match if the pattern has no groups.
-fn groups(found: &Found<'_>) -> Datum {
-    let part = |n: usize| found.part(n).map_or(Datum::Null, Datum::text);
-    let items = if found.groups() == 0 { vec![part(0)] } else { (1..=found.groups()).map(part).collect() };
+fn groups(found: &RegexMatch<'_>) -> Datum {
+    let part = |n: usize| found.group_text(n).map_or(Datum::Null, Datum::text);
+    let items =
+        if found.group_count() == 0 { vec![part(0)] } else { (1..=found.group_count()).map(part).collect() };
     Datum::array(Array::of(SqlType::TEXT, items))
 }
 
@@ -111,7 +112,7 @@ fn replace(a: &[Datum], flags: Flags, start: i64, nth: i64) -> SqlResult<Datum> 
         for piece in &pieces {
             out.push_str(match piece {
                 Piece::Text(plain) => plain,
-                Piece::Group(n) => found.part(*n).unwrap_or_default(),
+                Piece::Group(n) => found.group_text(*n).unwrap_or_default(),
             });
         }
         if out.len() > super::strings::BYTES_MAX {
@@ -163,14 +164,14 @@ pub(super) fn split(a: &[Datum], name: &str) -> SqlResult<Vec<Datum>> {
 }
 
 /// Returns the `nth` match at or after character position `start`.
-fn nth_match<'t>(regex: &'t Regex, of: &'t str, start: i64, nth: i64) -> SqlResult<Option<Found<'t>>> {
+fn nth_match<'t>(regex: &'t Regex, of: &'t str, start: i64, nth: i64) -> SqlResult<Option<RegexMatch<'t>>> {
     let mut all = all(regex, of, byte_of(of, start)).zip(1..);
     all.find(|(found, n)| found.is_err() || *n == nth).map(|(found, _)| found).transpose()
 }
 
 /// Returns the capture group that `subexpr` selects. If the pattern has no groups, 1 selects the whole match.
-fn group_meant(found: &Found<'_>, subexpr: i64) -> usize {
-    if subexpr == 1 && found.groups() == 0 { 0 } else { subexpr as usize }
+fn group_meant(found: &RegexMatch<'_>, subexpr: i64) -> usize {
+    if subexpr == 1 && found.group_count() == 0 { 0 } else { subexpr as usize }
 }
 
 fn instr(a: &[Datum]) -> SqlResult<Datum> {
@@ -186,7 +187,7 @@ fn instr(a: &[Datum]) -> SqlResult<Datum> {
     let (of, regex) = (text(&a[0]), compile(text(&a[1]), flags)?);
     let found = nth_match(&regex, of, start, nth)?;
     let part = found.and_then(|found| found.range(group_meant(&found, group)));
-    number(part.map_or(0, |part| {
+    int4_from_usize(part.map_or(0, |part| {
         let at = if at_end == 1 { part.end } else { part.start };
         of[..at].chars().count() + 1
     }))
@@ -198,14 +199,14 @@ fn substr(a: &[Datum]) -> SqlResult<Datum> {
     let group = parameter(a, 5, "subexpr", 0, 0)?;
     let (of, regex) = (text(&a[0]), compile(text(&a[1]), flags)?);
     let found = nth_match(&regex, of, start, nth)?;
-    let part = found.and_then(|found| found.part(group_meant(&found, group)));
+    let part = found.and_then(|found| found.group_text(group_meant(&found, group)));
     Ok(part.map_or(Datum::Null, Datum::text))
 }
 
 fn count(a: &[Datum]) -> SqlResult<Datum> {
     let start = parameter(a, 2, "start", 1, 1)?;
     let regex = compile(text(&a[1]), flags_without_global(a, 3, "regexp_count")?)?;
-    number(
+    int4_from_usize(
         all(&regex, text(&a[0]), byte_of(text(&a[0]), start)).try_fold(0, |n, found| found.map(|_| n + 1))?,
     )
 }
@@ -223,12 +224,12 @@ fn is_like(a: &[Datum]) -> SqlResult<Datum> {
 /// Returns the text of the first capture group, or the whole match if the pattern has no groups.
 fn substring(of: &str, pattern: &str) -> SqlResult<Datum> {
     let regex = compile(pattern, Flags::default())?;
-    let part = regex.find(of, 0)?.and_then(|found| found.part(group_meant(&found, 1)));
+    let part = regex.find(of, 0)?.and_then(|found| found.group_text(group_meant(&found, 1)));
     Ok(part.map_or(Datum::Null, Datum::text))
 }
 
 fn similar(a: &[Datum]) -> SqlResult<Datum> {
-    similar_to_regular(text(&a[0]), a.get(1).map_or("\\", text)).map(Datum::text)
+    similar_to_regex(text(&a[0]), a.get(1).map_or("\\", text)).map(Datum::text)
 }
 
 pub(super) static ALL: &[Function<Body>] = &[
@@ -263,13 +264,13 @@ pub(super) static ALL: &[Function<Body>] = &[
     }),
     function!("substring", [TEXT, TEXT] -> TEXT, |_, a| substring(text(&a[0]), text(&a[1]))),
     function!("substring", [TEXT, TEXT, TEXT] -> TEXT, |_, a| {
-        substring(text(&a[0]), &similar_to_regular(text(&a[1]), text(&a[2]))?)
+        substring(text(&a[0]), &similar_to_regex(text(&a[1]), text(&a[2]))?)
     }),
     function!("similar_to_escape", [TEXT] -> TEXT, |_, a| similar(a)),
     function!("similar_to_escape", [TEXT, TEXT] -> TEXT, |_, a| similar(a)),
 ];
 
-pub(super) fn every_match(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
+pub(super) fn regexp_matches_rows(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let flags = flags(a, 2)?;
     let (regex, of) = (compile(text(&a[1]), flags)?, text(&a[0]));
     let found = all(&regex, of, Some(0)).take(if flags.global { usize::MAX } else { 1 });
@@ -277,14 +278,14 @@ pub(super) fn every_match(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
     Ok(Box::new(rows.into_iter()))
 }
 
-pub(super) fn every_part(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
+pub(super) fn regexp_split_rows(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let parts = split(a, "regexp_split_to_table")?;
     Ok(Box::new(parts.into_iter().map(|part| Ok(vec![part]))))
 }
 
 pub(super) static ROWS: &[RowsFunction] = &[
-    one_column(function!("regexp_matches", [TEXT, TEXT] -> TEXT_ARRAY, every_match)),
-    one_column(function!("regexp_matches", [TEXT, TEXT, TEXT] -> TEXT_ARRAY, every_match)),
-    one_column(function!("regexp_split_to_table", [TEXT, TEXT] -> TEXT, every_part)),
-    one_column(function!("regexp_split_to_table", [TEXT, TEXT, TEXT] -> TEXT, every_part)),
+    one_column(function!("regexp_matches", [TEXT, TEXT] -> TEXT_ARRAY, regexp_matches_rows)),
+    one_column(function!("regexp_matches", [TEXT, TEXT, TEXT] -> TEXT_ARRAY, regexp_matches_rows)),
+    one_column(function!("regexp_split_to_table", [TEXT, TEXT] -> TEXT, regexp_split_rows)),
+    one_column(function!("regexp_split_to_table", [TEXT, TEXT, TEXT] -> TEXT, regexp_split_rows)),
 ];

@@ -58,7 +58,7 @@ impl<F: Callable> Callable for &F {
 
 /// The result of overload resolution: the selected function and the actual types of the call.
 #[derive(Debug)]
-pub struct Chosen<'f, F> {
+pub struct ResolvedCall<'f, F> {
     /// The selected function.
     pub function: &'f F,
     /// The type that each argument is coerced to.
@@ -68,7 +68,7 @@ pub struct Chosen<'f, F> {
 }
 
 /// A resolved call of a built-in function.
-pub type Resolved<'f, Run> = Chosen<'f, Function<Run>>;
+pub type Resolved<'f, Run> = ResolvedCall<'f, Function<Run>>;
 
 /// The reason why overload resolution failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -88,7 +88,7 @@ pub enum Unresolved {
 pub fn resolve<'f, F: Callable + 'f>(
     candidates: impl IntoIterator<Item = &'f F>,
     given: &[SqlType],
-) -> Result<Chosen<'f, F>, Unresolved> {
+) -> Result<ResolvedCall<'f, F>, Unresolved> {
     let all: Vec<&F> = candidates.into_iter().filter(|f| f.takes_count(given.len())).collect();
     let is_exact = |f: &&&F| given.iter().enumerate().all(|(n, ty)| declared(f, n).oid == ty.oid);
     if let Some(function) = all.iter().find(is_exact) {
@@ -199,9 +199,9 @@ fn keep_best<T>(left: &mut Vec<T>, score: impl Fn(&T) -> usize) {
 }
 
 /// Resolves the polymorphic types of a call. Returns `None` if the arguments conflict or do not determine them.
-fn typed<'f, F: Callable>(function: &'f F, given: &[SqlType]) -> Option<Chosen<'f, F>> {
+fn typed<'f, F: Callable>(function: &'f F, given: &[SqlType]) -> Option<ResolvedCall<'f, F>> {
     let declared: Vec<SqlType> = (0..given.len()).map(|n| declared(function, n)).collect();
-    let meaning = Meaning::of(&declared, given)?;
+    let meaning = PolymorphicTypes::of(&declared, given)?;
     let stands_for = |ty| meaning.of_type(ty);
     let taken = |(declared, given): (&SqlType, &SqlType)| match declared.oid {
         oids::ANY if given.oid == oids::UNKNOWN => Some(SqlType::TEXT),
@@ -209,22 +209,22 @@ fn typed<'f, F: Callable>(function: &'f F, given: &[SqlType]) -> Option<Chosen<'
         _ => stands_for(*declared),
     };
     let types = declared.iter().zip(given).map(taken).collect::<Option<Vec<_>>>()?;
-    Some(Chosen { function, types, result: stands_for(function.result())? })
+    Some(ResolvedCall { function, types, result: stands_for(function.result())? })
 }
 
 /// The actual types that a function's polymorphic pseudo-types resolve to in one call.
 #[derive(Debug, Clone, Copy)]
-pub struct Meaning {
+pub struct PolymorphicTypes {
     exact: Option<SqlType>,
     compatible: Option<SqlType>,
 }
 
-impl Meaning {
+impl PolymorphicTypes {
     /// Infers the actual types from the arguments. Returns `None` if the arguments conflict or do not determine them.
     #[must_use]
-    pub fn of(declared: &[SqlType], given: &[SqlType]) -> Option<Meaning> {
+    pub fn of(declared: &[SqlType], given: &[SqlType]) -> Option<PolymorphicTypes> {
         let exact = element(declared, given, Family::Same)?;
-        Some(Meaning { exact, compatible: element(declared, given, Family::Compatible)? })
+        Some(PolymorphicTypes { exact, compatible: element(declared, given, Family::Compatible)? })
     }
 
     /// Returns the actual type for a declared type. A non-polymorphic type is returned unchanged.

@@ -1,6 +1,6 @@
 //! generate_series for numbers and timestamps. A numeric series ends when the next value would overflow its type.
 
-use super::args::{count, interval};
+use super::args::{interval, raw_integer};
 use super::{Call, Rows, RowsFunction, one_column};
 use crate::datetime::{self, is_infinite};
 use crate::{Datum, Numeric, SqlError, SqlResult, compare, function, operators, sqlstate};
@@ -54,11 +54,11 @@ fn numeric(a: &[Datum]) -> SqlResult<Rows> {
 
 /// Generates a timestamp series by repeatedly adding the step. For timestamptz, the addition uses the session's time zone.
 fn timestamps(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
-    let (start, stop, step) = (count(&a[0]), count(&a[1]), interval(&a[2]));
-    if step.span() == 0 {
+    let (start, stop, step) = (raw_integer(&a[0]), raw_integer(&a[1]), interval(&a[2]));
+    if step.total_micros() == 0 {
         return Err(zero());
     }
-    let is_downward = step.span() < 0;
+    let is_downward = step.total_micros() < 0;
     let zone = matches!(a[0], Datum::TimestampTz(_)).then(|| cx.timezone().clone());
     let mut next = Some(Ok(start));
     Ok(Box::new(std::iter::from_fn(move || {
@@ -69,8 +69,8 @@ fn timestamps(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
         };
         if !is_infinite(us) {
             next = Some(match &zone {
-                Some(zone) => datetime::plus_in_zone(us, step, zone),
-                None => datetime::plus(us, step),
+                Some(zone) => datetime::timestamptz_plus_interval(us, step, zone),
+                None => datetime::timestamp_plus_interval(us, step),
             });
         }
         Some(Ok(vec![if zone.is_some() { Datum::TimestampTz(us) } else { Datum::Timestamp(us) }]))

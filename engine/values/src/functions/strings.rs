@@ -1,6 +1,6 @@
 //! String functions. Lengths and positions count characters.
 
-use super::args::{int, number, text};
+use super::args::{int, int4_from_usize, text};
 use super::{Body, Call, Function};
 use crate::{Datum, SqlError, SqlResult, function, sqlstate, text_of, trim_blanks};
 
@@ -173,23 +173,23 @@ fn split_part(s: &str, by: &str, n: i64) -> SqlResult<Datum> {
 }
 
 pub(super) static ALL: &[Function<Body>] = &[
-    function!("length", [TEXT] -> INT4, |_, a| number(text(&a[0]).chars().count())),
-    function!("length", [BPCHAR] -> INT4, |_, a| number(trim_blanks(text(&a[0])).chars().count())),
-    function!("char_length", [TEXT] -> INT4, |_, a| number(text(&a[0]).chars().count())),
-    function!("char_length", [BPCHAR] -> INT4, |_, a| number(trim_blanks(text(&a[0])).chars().count())),
-    function!("character_length", [TEXT] -> INT4, |_, a| number(text(&a[0]).chars().count())),
-    function!("character_length", [BPCHAR] -> INT4, |_, a| number(trim_blanks(text(&a[0])).chars().count())),
+    function!("length", [TEXT] -> INT4, |_, a| int4_from_usize(text(&a[0]).chars().count())),
+    function!("length", [BPCHAR] -> INT4, |_, a| int4_from_usize(trim_blanks(text(&a[0])).chars().count())),
+    function!("char_length", [TEXT] -> INT4, |_, a| int4_from_usize(text(&a[0]).chars().count())),
+    function!("char_length", [BPCHAR] -> INT4, |_, a| int4_from_usize(trim_blanks(text(&a[0])).chars().count())),
+    function!("character_length", [TEXT] -> INT4, |_, a| int4_from_usize(text(&a[0]).chars().count())),
+    function!("character_length", [BPCHAR] -> INT4, |_, a| int4_from_usize(trim_blanks(text(&a[0])).chars().count())),
     function!("length", [BYTEA] -> INT4, |_, a| match &a[0] {
-        Datum::Bytea(b) => number(b.len()),
-        _ => number(0),
+        Datum::Bytea(b) => int4_from_usize(b.len()),
+        _ => int4_from_usize(0),
     }),
-    function!("octet_length", [TEXT] -> INT4, |_, a| number(text(&a[0]).len())),
-    function!("octet_length", [BPCHAR] -> INT4, |_, a| number(text(&a[0]).len())),
+    function!("octet_length", [TEXT] -> INT4, |_, a| int4_from_usize(text(&a[0]).len())),
+    function!("octet_length", [BPCHAR] -> INT4, |_, a| int4_from_usize(text(&a[0]).len())),
     function!("octet_length", [BYTEA] -> INT4, |_, a| match &a[0] {
-        Datum::Bytea(b) => number(b.len()),
-        _ => number(0),
+        Datum::Bytea(b) => int4_from_usize(b.len()),
+        _ => int4_from_usize(0),
     }),
-    function!("bit_length", [TEXT] -> INT4, |_, a| number(8 * text(&a[0]).len())),
+    function!("bit_length", [TEXT] -> INT4, |_, a| int4_from_usize(8 * text(&a[0]).len())),
     function!("lower", [TEXT] -> TEXT, |_, a| Ok(Datum::text(text(&a[0]).to_lowercase()))),
     function!("upper", [TEXT] -> TEXT, |_, a| Ok(Datum::text(text(&a[0]).to_uppercase()))),
     function!("initcap", [TEXT] -> TEXT, |_, a| Ok(Datum::text(initcap(text(&a[0]))))),
@@ -203,7 +203,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("substring", [TEXT, INT4, INT4] -> TEXT, |_, a| substring(text(&a[0]), int(&a[1]), Some(int(&a[2])))),
     function!("substr", [TEXT, INT4] -> TEXT, |_, a| substring(text(&a[0]), int(&a[1]), None)),
     function!("substr", [TEXT, INT4, INT4] -> TEXT, |_, a| substring(text(&a[0]), int(&a[1]), Some(int(&a[2])))),
-    function!("strpos", [TEXT, TEXT] -> INT4, |_, a| number(position(text(&a[0]), text(&a[1])))),
+    function!("strpos", [TEXT, TEXT] -> INT4, |_, a| int4_from_usize(position(text(&a[0]), text(&a[1])))),
     function!("replace", [TEXT, TEXT, TEXT] -> TEXT, |_, a| {
         let (s, from, to) = (text(&a[0]), text(&a[1]), text(&a[2]));
         if from.is_empty() {
@@ -247,7 +247,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     }),
     function!("overlay", [TEXT, TEXT, INT4] -> TEXT, |_, a| overlay(a)),
     function!("overlay", [TEXT, TEXT, INT4, INT4] -> TEXT, |_, a| overlay(a)),
-    function!("position", [TEXT, TEXT] -> INT4, |_, a| number(position(text(&a[0]), text(&a[1])))),
+    function!("position", [TEXT, TEXT] -> INT4, |_, a| int4_from_usize(position(text(&a[0]), text(&a[1])))),
     function!("normalize", [TEXT] -> TEXT, |_, a| normalized(text(&a[0]), "NFC").map(Datum::text)),
     function!("normalize", [TEXT, TEXT] -> TEXT, |_, a| normalized(text(&a[0]), text(&a[1])).map(Datum::text)),
     function!("is_normalized", [TEXT] -> BOOL, |_, a| {
@@ -259,8 +259,8 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("unistr", [TEXT] -> TEXT, |_, a| unescaped(text(&a[0])).map(Datum::text)),
     function!("to_hex", [INT4] -> TEXT, |_, a| Ok(Datum::text(format!("{:x}", int(&a[0]) as i32)))),
     function!("to_hex", [INT8] -> TEXT, |_, a| Ok(Datum::text(format!("{:x}", int(&a[0]))))),
-    function!("num_nulls", variadic [ANY] -> INT4, |_, a| number(a.iter().filter(|one| one.is_null()).count())),
-    function!("num_nonnulls", variadic [ANY] -> INT4, |_, a| number(a.iter().filter(|one| !one.is_null()).count())),
+    function!("num_nulls", variadic [ANY] -> INT4, |_, a| int4_from_usize(a.iter().filter(|one| one.is_null()).count())),
+    function!("num_nonnulls", variadic [ANY] -> INT4, |_, a| int4_from_usize(a.iter().filter(|one| !one.is_null()).count())),
     // These functions are stable because the output of some argument types depends on session settings.
     function!(stable "concat", variadic [ANY] -> TEXT, |cx, a| {
         Ok(Datum::text(shown(cx, a, 0).concat()))

@@ -4,8 +4,8 @@ use super::args::text;
 use super::{Body, Call, Function, Rows, RowsFunction, one_column};
 use crate::json::{Json, Node};
 use crate::textsearch::{
-    Configuration, Indexed, Kind, Lexeme, Node as Wanted, Options, Place, Tokens, TsQuery, TsVector, WEIGHTS,
-    headline, rank, rank_by_covers,
+    Configuration, Kind, Lexeme, LexemePosition, Node as Wanted, NormalizedToken, Options, Tokens, TsQuery,
+    TsVector, WEIGHTS, headline, rank, rank_by_covers,
 };
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
@@ -227,7 +227,7 @@ fn set_weight(a: &[Datum]) -> SqlResult<Datum> {
     let only = a.get(2).map(|only| array(only).and_then(texts)).transpose()?;
     let change = |lexeme: &Lexeme| match &only {
         Some(only) if !only.contains(&&*lexeme.word) => lexeme.places.clone(),
-        _ => lexeme.places.iter().map(|place| Place::new(place.at().into(), weight)).collect(),
+        _ => lexeme.places.iter().map(|place| LexemePosition::new(place.at().into(), weight)).collect(),
     };
     of_vector(vector(&a[0])?.with_places(change))
 }
@@ -336,7 +336,7 @@ fn lexize(a: &[Datum]) -> SqlResult<Datum> {
         return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
     };
     Ok(match configuration.lexize(text(&a[1])) {
-        Indexed::Lexeme(word) => strings([&*word]),
+        NormalizedToken::Lexeme(word) => strings([&*word]),
         _ => strings([]),
     })
 }
@@ -351,7 +351,7 @@ macro_rules! configured {
     };
 }
 
-pub(super) static CONFIGURED: &[Function<Body>] = configured! {
+pub(super) static WITH_REGCONFIG: &[Function<Body>] = configured! {
     "to_tsvector" [TEXT] TSVECTOR to_vector;
     "to_tsvector" [JSON] TSVECTOR json_to_vector;
     "to_tsvector" [JSONB] TSVECTOR json_to_vector;
@@ -445,7 +445,7 @@ fn lexemes(vector: &TsVector) -> Rows {
             true => Datum::Null,
             false => Datum::array(Array::of(of, items)),
         };
-        let letter = |place: &Place| Datum::text(["D", "C", "B", "A"][usize::from(place.weight())]);
+        let letter = |place: &LexemePosition| Datum::text(["D", "C", "B", "A"][usize::from(place.weight())]);
         Ok(vec![
             Datum::text(&*lexeme.word),
             list(SqlType::INT2, places().map(|place| Datum::Int2(place.at() as i16)).collect()),

@@ -115,7 +115,7 @@ impl Shape {
     }
 
     /// Returns the edges of a path, polygon, box or line segment.
-    pub(super) fn sides(&self) -> Vec<[Point; 2]> {
+    pub(super) fn edges(&self) -> Vec<[Point; 2]> {
         let (points, closed) = match self {
             Shape::Segment(ends) => return vec![*ends],
             Shape::Box([high, low]) => {
@@ -136,21 +136,21 @@ impl Shape {
 
     /// Returns the total length of the edges.
     pub(crate) fn length(&self) -> f64 {
-        self.sides().iter().map(|[a, b]| a.to(*b)).sum()
+        self.edges().iter().map(|[a, b]| a.distance_to(*b)).sum()
     }
 
     /// Returns the number of points.
-    pub(crate) fn count(&self) -> usize {
+    pub(crate) fn point_count(&self) -> usize {
         self.points().len()
     }
 
     /// Returns the shape with `f` applied to each of its points.
-    pub(crate) fn moved(&self, mut f: impl FnMut(Point) -> SqlResult<Point>) -> SqlResult<Shape> {
+    pub(crate) fn map_points(&self, mut f: impl FnMut(Point) -> SqlResult<Point>) -> SqlResult<Shape> {
         let mut all = |points: &[Point]| points.iter().map(|point| f(*point)).collect::<SqlResult<Vec<_>>>();
         Ok(match self {
             Shape::Box(ends) => {
                 let ends = all(ends)?;
-                Shape::box_of(ends[0], ends[1])
+                Shape::box_from_corners(ends[0], ends[1])
             }
             Shape::Path(points, closed) => Shape::Path(all(points)?, *closed),
             Shape::Circle(center, radius) => Shape::Circle(f(*center)?, *radius),
@@ -170,9 +170,9 @@ impl Shape {
     }
 
     /// Implements `circle(polygon)`: the center is the mean of the vertices, and the radius is their mean distance from it.
-    pub(crate) fn circle_about(&self) -> Option<Shape> {
+    pub(crate) fn approximating_circle(&self) -> Option<Shape> {
         let center = self.center()?;
-        let far = self.points().iter().map(|point| point.to(center)).sum::<f64>();
-        Some(Shape::Circle(center, far / self.count() as f64))
+        let far = self.points().iter().map(|point| point.distance_to(center)).sum::<f64>();
+        Some(Shape::Circle(center, far / self.point_count() as f64))
     }
 }

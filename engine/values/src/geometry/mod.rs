@@ -44,7 +44,7 @@ impl Point {
         Point { x, y }
     }
 
-    fn is(self, other: Point) -> bool {
+    fn approx_eq(self, other: Point) -> bool {
         if [self.x, self.y, other.x, other.y].iter().any(|n| n.is_nan()) {
             let alike = |a: f64, b: f64| a == b || (a.is_nan() && b.is_nan());
             return alike(self.x, other.x) && alike(self.y, other.y);
@@ -52,7 +52,7 @@ impl Point {
         same(self.x, other.x) && same(self.y, other.y)
     }
 
-    fn to(self, other: Point) -> f64 {
+    fn distance_to(self, other: Point) -> f64 {
         length(self.x - other.x, self.y - other.y)
     }
 }
@@ -90,7 +90,7 @@ pub enum Shape {
 
 impl Shape {
     /// Creates a box from any two opposite corners.
-    pub(crate) fn box_of(a: Point, b: Point) -> Shape {
+    pub(crate) fn box_from_corners(a: Point, b: Point) -> Shape {
         Shape::Box([Point::new(a.x.max(b.x), a.y.max(b.y)), Point::new(a.x.min(b.x), a.y.min(b.y))])
     }
 
@@ -166,7 +166,7 @@ impl Shape {
             (oids::POINT, [_, _], [point]) => Shape::Point(*point),
             (oids::LINE, [a, b, c], _) if *a != 0.0 || *b != 0.0 => Shape::Line([*a, *b, *c]),
             (oids::LSEG, [_, _, _, _], [a, b]) => Shape::Segment([*a, *b]),
-            (oids::BOX, [_, _, _, _], [a, b]) => Shape::box_of(*a, *b),
+            (oids::BOX, [_, _, _, _], [a, b]) => Shape::box_from_corners(*a, *b),
             (oids::CIRCLE, [x, y, radius], _) if *radius >= 0.0 || radius.is_nan() => {
                 Shape::Circle(Point::new(*x, *y), *radius)
             }

@@ -35,11 +35,11 @@ fn line_of([a, b]: [Point; 2]) -> [f64; 3] {
 
 /// Whether a point lies on a segment.
 fn is_on(point: Point, [a, b]: [Point; 2]) -> bool {
-    same(point.to(a) + point.to(b), a.to(b))
+    same(point.distance_to(a) + point.distance_to(b), a.distance_to(b))
 }
 
 /// Returns the intersection of two line segments, if any.
-pub(crate) fn meeting(one: [Point; 2], other: [Point; 2]) -> Option<Point> {
+pub(crate) fn segment_intersection(one: [Point; 2], other: [Point; 2]) -> Option<Point> {
     let point = crossing(line_of(one), line_of(other))?;
     (is_on(point, one) && is_on(point, other)).then_some(point)
 }
@@ -61,27 +61,27 @@ fn nearest_of_line(point: Point, line: [f64; 3]) -> Point {
 }
 
 /// Returns the point on a line segment that is closest to `point`.
-pub(crate) fn nearest(point: Point, segment: [Point; 2]) -> Point {
+pub(crate) fn closest_point_on_segment(point: Point, segment: [Point; 2]) -> Point {
     let [a, b] = segment;
     let Shape::Line(upright) = line_through(point, inverse_slope(a, b)) else { return a };
     match crossing(line_of(segment), upright).filter(|foot| is_on(*foot, segment)) {
         Some(foot) => foot,
-        None if point.to(a) < point.to(b) => a,
+        None if point.distance_to(a) < point.distance_to(b) => a,
         None => b,
     }
 }
 
 fn apart(one: [Point; 2], other: [Point; 2]) -> f64 {
-    if meeting(one, other).is_some() {
+    if segment_intersection(one, other).is_some() {
         return 0.0;
     }
-    let to = |point: Point, segment| point.to(nearest(point, segment));
+    let to = |point: Point, segment| point.distance_to(closest_point_on_segment(point, segment));
     to(one[0], other).min(to(one[1], other)).min(to(other[0], one)).min(to(other[1], one))
 }
 
 /// Whether a point is inside a polygon or on its boundary, by the ray casting test.
 fn is_within(point: Point, polygon: &Shape) -> bool {
-    let sides = polygon.sides();
+    let sides = polygon.edges();
     if sides.iter().any(|side| is_on(point, *side)) {
         return true;
     }
@@ -94,7 +94,8 @@ fn is_within(point: Point, polygon: &Shape) -> bool {
 impl Shape {
     /// Implements `~=`: whether two shapes have the same position and form.
     pub(crate) fn is_same(&self, other: &Shape) -> bool {
-        let all = |a: &[Point], b: &[Point]| a.len() == b.len() && a.iter().zip(b).all(|(a, b)| a.is(*b));
+        let all =
+            |a: &[Point], b: &[Point]| a.len() == b.len() && a.iter().zip(b).all(|(a, b)| a.approx_eq(*b));
         match (self, other) {
             (Shape::Circle(_, a), Shape::Circle(_, b)) if !(same(*a, *b) || a.is_nan() && b.is_nan()) => {
                 false
@@ -120,9 +121,9 @@ impl Shape {
     pub(crate) fn distance(&self, other: &Shape) -> Option<f64> {
         use Shape as S;
         Some(match (self, other) {
-            (S::Point(a), S::Point(b)) => a.to(*b),
+            (S::Point(a), S::Point(b)) => a.distance_to(*b),
             (S::Point(point), S::Line(line)) | (S::Line(line), S::Point(point)) => {
-                point.to(nearest_of_line(*point, *line))
+                point.distance_to(nearest_of_line(*point, *line))
             }
             (S::Line(a), S::Line(b)) => {
                 if crossing(*a, *b).is_some() {
@@ -137,34 +138,34 @@ impl Shape {
                 };
                 (a[2] - ratio * b[2]).abs() / length(a[0], a[1])
             }
-            (S::Circle(a, r), S::Circle(b, s)) => (a.to(*b) - (r + s)).max(0.0),
+            (S::Circle(a, r), S::Circle(b, s)) => (a.distance_to(*b) - (r + s)).max(0.0),
             (S::Circle(center, radius), S::Point(point)) | (S::Point(point), S::Circle(center, radius)) => {
-                (point.to(*center) - radius).max(0.0)
+                (point.distance_to(*center) - radius).max(0.0)
             }
             (S::Circle(center, radius), shape @ S::Polygon(_))
             | (shape @ S::Polygon(_), S::Circle(center, radius)) => {
                 (S::Point(*center).distance(shape)? - radius).max(0.0)
             }
-            (S::Box(_), S::Box(_)) => self.center()?.to(other.center()?),
+            (S::Box(_), S::Box(_)) => self.center()?.distance_to(other.center()?),
             (S::Point(point), S::Polygon(_)) if is_within(*point, other) => 0.0,
             (S::Polygon(_), S::Point(point)) if is_within(*point, self) => 0.0,
             (S::Polygon(_), S::Polygon(_)) if self.overlaps(other) => 0.0,
             (S::Point(point), S::Box([high, low])) | (S::Box([high, low]), S::Point(point)) => {
                 let nearest = Point::new(point.x.clamp(low.x, high.x), point.y.clamp(low.y, high.y));
-                point.to(nearest)
+                point.distance_to(nearest)
             }
             (S::Point(point), shape) | (shape, S::Point(point)) => {
-                let sides = shape.sides();
-                let far = sides.iter().map(|side| point.to(nearest(*point, *side)));
+                let sides = shape.edges();
+                let far = sides.iter().map(|side| point.distance_to(closest_point_on_segment(*point, *side)));
                 far.reduce(f64::min)?
             }
             (S::Line(line), S::Segment([a, b])) | (S::Segment([a, b]), S::Line(line)) => {
                 let meets = crossing(*line, line_of([*a, *b])).is_some_and(|point| is_on(point, [*a, *b]));
-                let far = |point: &Point| point.to(nearest_of_line(*point, *line));
+                let far = |point: &Point| point.distance_to(nearest_of_line(*point, *line));
                 if meets { 0.0 } else { far(a).min(far(b)) }
             }
             (a, b) => {
-                let (a, b) = (a.sides(), b.sides());
+                let (a, b) = (a.edges(), b.edges());
                 let pairs = a.iter().flat_map(|one| b.iter().map(move |other| apart(*one, *other)));
                 pairs.reduce(f64::min)?
             }
@@ -180,13 +181,13 @@ impl Shape {
                     && up_to(low.y, top.y)
                     && up_to(bottom.y, high.y)
             }
-            (Shape::Circle(a, r), Shape::Circle(b, s)) => up_to(a.to(*b), r + s),
+            (Shape::Circle(a, r), Shape::Circle(b, s)) => up_to(a.distance_to(*b), r + s),
             (Shape::Line(a), Shape::Line(b)) => crossing(*a, *b).is_some(),
             (Shape::Line(line), shape) | (shape, Shape::Line(line)) => {
                 let meets = |side: &[Point; 2]| {
                     crossing(*line, line_of(*side)).is_some_and(|point| is_on(point, *side))
                 };
-                shape.sides().iter().any(meets)
+                shape.edges().iter().any(meets)
             }
             (Shape::Polygon(a), Shape::Polygon(b)) => {
                 let within =
@@ -201,8 +202,8 @@ impl Shape {
     }
 
     fn crosses(&self, other: &Shape) -> bool {
-        let others = other.sides();
-        self.sides().iter().any(|one| others.iter().any(|other| meeting(*one, *other).is_some()))
+        let others = other.edges();
+        self.edges().iter().any(|one| others.iter().any(|other| segment_intersection(*one, *other).is_some()))
     }
 
     /// Implements `@>`: whether every point of `other` lies in this shape.
@@ -220,14 +221,14 @@ impl Shape {
             (Shape::Box(_), Shape::Segment([a, b])) => {
                 self.contains(&Shape::Point(*a)) && self.contains(&Shape::Point(*b))
             }
-            (Shape::Circle(a, r), Shape::Circle(b, s)) => up_to(a.to(*b), r - s),
-            (Shape::Circle(center, radius), Shape::Point(point)) => point.to(*center) <= *radius,
+            (Shape::Circle(a, r), Shape::Circle(b, s)) => up_to(a.distance_to(*b), r - s),
+            (Shape::Circle(center, radius), Shape::Point(point)) => point.distance_to(*center) <= *radius,
             (Shape::Polygon(_), Shape::Point(point)) => is_within(*point, self),
             (Shape::Polygon(_), Shape::Polygon(points)) => {
                 // Vertices may touch the boundary, but edges must not leave the polygon, which is checked at their midpoints.
                 let middle = |[a, b]: &[Point; 2]| Point::new((a.x + b.x) / 2.0, (a.y + b.y) / 2.0);
                 points.iter().all(|point| is_within(*point, self))
-                    && other.sides().iter().all(|side| is_within(middle(side), self))
+                    && other.edges().iter().all(|side| is_within(middle(side), self))
             }
             (Shape::Line([a, b, c]), Shape::Point(point)) => same(a * point.x + b * point.y + c, 0.0),
             (Shape::Line(_), Shape::Segment([a, b])) => {
@@ -238,7 +239,7 @@ impl Shape {
                 if *closed {
                     is_within(*point, self)
                 } else {
-                    self.sides().iter().any(|side| is_on(*point, *side))
+                    self.edges().iter().any(|side| is_on(*point, *side))
                 }
             }
             _ => false,
@@ -246,7 +247,7 @@ impl Shape {
     }
 
     /// Evaluates the relative-position operators `<<`, `&<`, `>>`, `&>`, `<<|`, `&<|`, `|>>` and `|&>`.
-    pub(crate) fn is_beside(&self, symbol: &str, other: &Shape) -> bool {
+    pub(crate) fn has_relative_position(&self, symbol: &str, other: &Shape) -> bool {
         let (Some([high, low]), Some([top, bottom])) = (self.bounds(), other.bounds()) else { return false };
         // Polygons are compared exactly, without the epsilon tolerance.
         let exact = matches!(self, Shape::Polygon(_));
@@ -267,7 +268,7 @@ impl Shape {
     /// Compares shapes for `<` and `=`: by area, by length for line segments, or by point count for paths.
     pub(crate) fn compare_size(&self, other: &Shape) -> Option<Ordering> {
         let size = |shape: &Shape| match shape {
-            Shape::Segment([a, b]) => Some(a.to(*b)),
+            Shape::Segment([a, b]) => Some(a.distance_to(*b)),
             Shape::Path(points, _) => Some(points.len() as f64),
             shape => shape.area(),
         };
@@ -288,7 +289,7 @@ impl Shape {
     }
 
     /// Whether a line or segment is horizontal (`?-`), or vertical (`?|`) if `upright` is set.
-    pub(crate) fn is_level(&self, upright: bool) -> bool {
+    pub(crate) fn is_axis_aligned(&self, upright: bool) -> bool {
         match self {
             Shape::Line([a, b, _]) => same(if upright { *b } else { *a }, 0.0),
             Shape::Segment([a, b]) if upright => same(a.x, b.x),
@@ -298,7 +299,7 @@ impl Shape {
     }
 
     /// Implements `#`: returns the intersection of two boxes, segments or lines.
-    pub(crate) fn common(&self, other: &Shape) -> Option<Shape> {
+    pub(crate) fn intersection(&self, other: &Shape) -> Option<Shape> {
         match (self, other) {
             (Shape::Box([high, low]), Shape::Box([top, bottom])) if self.overlaps(other) => {
                 Some(Shape::Box([
@@ -306,7 +307,7 @@ impl Shape {
                     Point::new(low.x.max(bottom.x), low.y.max(bottom.y)),
                 ]))
             }
-            (Shape::Segment(a), Shape::Segment(b)) => meeting(*a, *b).map(Shape::Point),
+            (Shape::Segment(a), Shape::Segment(b)) => segment_intersection(*a, *b).map(Shape::Point),
             (Shape::Line(a), Shape::Line(b)) => crossing(*a, *b).map(Shape::Point),
             _ => None,
         }
@@ -318,8 +319,8 @@ impl Shape {
             Shape::Line(line) => Some(nearest_of_line(point, *line)),
             Shape::Box(_) if self.contains(&Shape::Point(point)) => Some(point),
             shape => {
-                let feet = shape.sides().into_iter().map(|side| nearest(point, side));
-                feet.min_by(|a, b| a.to(point).total_cmp(&b.to(point)))
+                let feet = shape.edges().into_iter().map(|side| closest_point_on_segment(point, side));
+                feet.min_by(|a, b| a.distance_to(point).total_cmp(&b.distance_to(point)))
             }
         }
     }

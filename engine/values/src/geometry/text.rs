@@ -5,15 +5,15 @@ use crate::text::parse_float8;
 use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, oids, sqlstate, text_of};
 
 /// A cursor over the unparsed rest of a geometric literal.
-struct Rest<'t> {
+struct ShapeParser<'t> {
     rest: &'t str,
     ty: SqlType,
     all: &'t str,
 }
 
-impl<'t> Rest<'t> {
-    fn new(text: &'t str, ty: SqlType) -> Rest<'t> {
-        Rest { rest: text.trim_ascii_start(), ty, all: text }
+impl<'t> ShapeParser<'t> {
+    fn new(text: &'t str, ty: SqlType) -> ShapeParser<'t> {
+        ShapeParser { rest: text.trim_ascii_start(), ty, all: text }
     }
 
     fn bad(&self) -> SqlError {
@@ -100,14 +100,14 @@ impl Shape {
     /// # Errors
     /// 22P02 for invalid input.
     pub fn parse(text: &str, ty: SqlType) -> SqlResult<Shape> {
-        let mut rest = Rest::new(text, ty);
+        let mut rest = ShapeParser::new(text, ty);
         let commas = text.bytes().filter(|b| *b == b',').count();
         let shape = match ty.oid {
             oids::POINT => Shape::Point(rest.point()?),
             oids::LSEG => Shape::Segment(rest.two(true)?),
             oids::BOX => {
                 let [a, b] = rest.two(false)?;
-                Shape::box_of(a, b)
+                Shape::box_from_corners(a, b)
             }
             oids::LINE => line(&mut rest)?,
             oids::CIRCLE => circle(&mut rest)?,
@@ -144,7 +144,7 @@ impl Shape {
     }
 }
 
-fn line(rest: &mut Rest<'_>) -> SqlResult<Shape> {
+fn line(rest: &mut ShapeParser<'_>) -> SqlResult<Shape> {
     let invalid = |why: &str| {
         let message = format!("invalid line specification: {why}");
         Err(SqlError::new(sqlstate::INVALID_TEXT, message))
@@ -162,13 +162,13 @@ fn line(rest: &mut Rest<'_>) -> SqlResult<Shape> {
         return Ok(Shape::Line([a, b, c]));
     }
     let [a, b] = rest.two(true)?;
-    if a.is(b) {
+    if a.approx_eq(b) {
         return invalid("must be two distinct points");
     }
     Ok(measures::line_through(a, measures::slope(a, b)))
 }
 
-fn circle(rest: &mut Rest<'_>) -> SqlResult<Shape> {
+fn circle(rest: &mut ShapeParser<'_>) -> SqlResult<Shape> {
     let angled = rest.takes('<');
     let nested =
         |text: &str| text.strip_prefix('(').is_some_and(|inner| inner.trim_ascii_start().starts_with('('));

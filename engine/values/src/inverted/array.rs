@@ -1,47 +1,47 @@
 //! GIN keys for array elements (`array_ops`).
 
-use super::{Part, Question, Search, key};
+use super::{GinStrategy, KeyKind, Search, key};
 use crate::key::{KeyOrder, encode};
 use crate::{Array, Datum};
 
 fn item_key(item: &Datum, array: &Array, bytes: &mut Vec<u8>) -> u64 {
     if item.is_null() {
-        return key(0, Part::Null, &[]);
+        return key(0, KeyKind::Null, &[]);
     }
     bytes.clear();
     encode(item, array.element, KeyOrder::default(), bytes);
-    key(0, Part::Element, bytes)
+    key(0, KeyKind::Element, bytes)
 }
 
 /// Appends one key per element, or a special key for an empty array.
 pub(super) fn keys(array: &Array, out: &mut Vec<u64>) {
     if array.items.is_empty() {
-        out.push(key(0, Part::Empty, &[]));
+        out.push(key(0, KeyKind::Empty, &[]));
         return;
     }
     let mut bytes = Vec::new();
     out.extend(array.items.iter().map(|item| item_key(item, array, &mut bytes)));
 }
 
-pub(super) fn search(question: Question, asked: &Array) -> Search {
+pub(super) fn search(question: GinStrategy, asked: &Array) -> Search {
     let mut bytes = Vec::new();
     let mut keys = |items: &mut dyn Iterator<Item = &Datum>| -> Vec<Search> {
         items.map(|item| Search::Key(item_key(item, asked, &mut bytes))).collect()
     };
     let is_known = |item: &&Datum| !item.is_null();
-    let empty = || Search::Key(key(0, Part::Empty, &[]));
+    let empty = || Search::Key(key(0, KeyKind::Empty, &[]));
     match question {
         // NULL equals no element, so no array can contain it.
-        Question::Contains if asked.items.iter().any(Datum::is_null) => Search::Nothing,
-        Question::Contains => Search::all(keys(&mut asked.items.iter())),
-        Question::IsContained => {
+        GinStrategy::Contains if asked.items.iter().any(Datum::is_null) => Search::Nothing,
+        GinStrategy::Contains => Search::all(keys(&mut asked.items.iter())),
+        GinStrategy::IsContained => {
             let mut ways = keys(&mut asked.items.iter().filter(is_known));
             ways.push(empty());
             Search::any(ways)
         }
-        Question::Overlaps => Search::any(keys(&mut asked.items.iter().filter(is_known))),
-        Question::Equals if asked.items.is_empty() => empty(),
-        Question::Equals => Search::all(keys(&mut asked.items.iter())),
+        GinStrategy::Overlaps => Search::any(keys(&mut asked.items.iter().filter(is_known))),
+        GinStrategy::Equals if asked.items.is_empty() => empty(),
+        GinStrategy::Equals => Search::all(keys(&mut asked.items.iter())),
         _ => Search::Everything,
     }
 }

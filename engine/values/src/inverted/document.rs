@@ -1,35 +1,35 @@
 //! GIN keys for jsonb (`jsonb_ops` and `jsonb_path_ops`).
 
-use super::{Part, key};
+use super::{KeyKind, key};
 use crate::json::{Json, Number};
 use crate::key::encode_numeric;
 
 /// Returns the index key for an object key or a string array element.
 pub(crate) fn name_key(name: &str) -> u64 {
-    key(0, Part::Name, name.as_bytes())
+    key(0, KeyKind::Name, name.as_bytes())
 }
 
 /// Extends the path hash `behind` with one more object key.
 pub(crate) fn path_key(behind: u64, name: &str) -> u64 {
-    key(behind, Part::Name, name.as_bytes())
+    key(behind, KeyKind::Name, name.as_bytes())
 }
 
 /// Returns the index key for a JSON scalar under the path hash `behind`. Equal numbers have equal keys, however they are written.
 pub(crate) fn scalar_key(behind: u64, scalar: Json<'_>) -> u64 {
     match scalar {
-        Json::String(text) => key(behind, Part::String, text.as_bytes()),
-        Json::Bool(b) => key(behind, Part::Bool, &[u8::from(b)]),
-        Json::Number(Number::Integer(n)) => key(behind, Part::Integer, &n.to_le_bytes()),
+        Json::String(text) => key(behind, KeyKind::String, text.as_bytes()),
+        Json::Bool(b) => key(behind, KeyKind::Bool, &[u8::from(b)]),
+        Json::Number(Number::Integer(n)) => key(behind, KeyKind::Integer, &n.to_le_bytes()),
         Json::Number(number) => {
             let number = number.numeric();
             if let Some(n) = number.to_i64().filter(|n| number.compare(&(*n).into()).is_eq()) {
-                return key(behind, Part::Integer, &n.to_le_bytes());
+                return key(behind, KeyKind::Integer, &n.to_le_bytes());
             }
             let mut bytes = Vec::new();
             encode_numeric(&number, &mut bytes);
-            key(behind, Part::Number, &bytes)
+            key(behind, KeyKind::Number, &bytes)
         }
-        Json::Null | Json::Array(_) | Json::Object(_) => key(behind, Part::Null, &[]),
+        Json::Null | Json::Array(_) | Json::Object(_) => key(behind, KeyKind::Null, &[]),
     }
 }
 

@@ -1,10 +1,10 @@
 //! GIN keys for tsvector (`tsvector_ops`).
 
-use super::{Part, Search, key};
+use super::{KeyKind, Search, key};
 use crate::textsearch::{Node, TsQuery, TsVector};
 
 fn lexeme_key(word: &str) -> u64 {
-    key(0, Part::Lexeme, word.as_bytes())
+    key(0, KeyKind::Lexeme, word.as_bytes())
 }
 
 /// Appends one key per lexeme.

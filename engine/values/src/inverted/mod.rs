@@ -35,7 +35,7 @@ pub enum InvertedClass {
 
 /// An operator that a GIN index can serve, with the indexed column as its left operand.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Question {
+pub enum GinStrategy {
     /// The condition `column @> query`.
     Contains,
     /// The condition `column <@ query`.
@@ -60,34 +60,36 @@ pub enum Question {
     IsAlike,
 }
 
-impl Question {
+impl GinStrategy {
     /// Looks up an indexable operator by its symbol.
     #[must_use]
-    pub fn of_symbol(symbol: &str) -> Option<Question> {
+    pub fn of_symbol(symbol: &str) -> Option<GinStrategy> {
         Some(match symbol {
-            "@>" => Question::Contains,
-            "<@" => Question::IsContained,
-            "&&" => Question::Overlaps,
-            "=" => Question::Equals,
-            "?" => Question::HasName,
-            "?|" => Question::HasAnyName,
-            "?&" => Question::HasAllNames,
-            "@?" => Question::FindsPath,
-            "@@" => Question::Matches,
-            "~~" | "~~*" => Question::IsLike,
-            "%" => Question::IsAlike,
+            "@>" => GinStrategy::Contains,
+            "<@" => GinStrategy::IsContained,
+            "&&" => GinStrategy::Overlaps,
+            "=" => GinStrategy::Equals,
+            "?" => GinStrategy::HasName,
+            "?|" => GinStrategy::HasAnyName,
+            "?&" => GinStrategy::HasAllNames,
+            "@?" => GinStrategy::FindsPath,
+            "@@" => GinStrategy::Matches,
+            "~~" | "~~*" => GinStrategy::IsLike,
+            "%" => GinStrategy::IsAlike,
             _ => return None,
         })
     }
 
     /// Returns the commutator, for a condition with the indexed column on the right.
     #[must_use]
-    pub fn mirrored(self) -> Option<Question> {
+    pub fn mirrored(self) -> Option<GinStrategy> {
         match self {
-            Question::Contains => Some(Question::IsContained),
-            Question::IsContained => Some(Question::Contains),
+            GinStrategy::Contains => Some(GinStrategy::IsContained),
+            GinStrategy::IsContained => Some(GinStrategy::Contains),
             // `@@` accepts the tsquery on either side of the tsvector.
-            Question::Overlaps | Question::Equals | Question::Matches | Question::IsAlike => Some(self),
+            GinStrategy::Overlaps | GinStrategy::Equals | GinStrategy::Matches | GinStrategy::IsAlike => {
+                Some(self)
+            }
             _ => None,
         }
     }
@@ -130,8 +132,8 @@ impl InvertedClass {
 
     /// Whether the operator class supports the operator.
     #[must_use]
-    pub fn helps(self, question: Question) -> bool {
-        use Question as Q;
+    pub fn helps(self, question: GinStrategy) -> bool {
+        use GinStrategy as Q;
         match self {
             InvertedClass::Array => {
                 matches!(question, Q::Contains | Q::IsContained | Q::Overlaps | Q::Equals)
@@ -154,7 +156,7 @@ impl InvertedClass {
             (InvertedClass::Paths, Datum::Jsonb(json)) => document::path_keys(json.root(), out),
             (InvertedClass::Lexemes, Datum::TsVector(vector)) => lexemes::keys(vector, out),
             (InvertedClass::Trigrams, Datum::Text(text)) => {
-                out.extend(trigrams::of(text).iter().map(|one| trigram_key(one)));
+                out.extend(trigrams::distinct_trigrams(text).iter().map(|one| trigram_key(one)));
             }
             _ => {}
         }
@@ -162,7 +164,7 @@ impl InvertedClass {
 
     /// Returns the keys that a value must have to satisfy the operator with the operand `asked`.
     #[must_use]
-    pub fn search(self, question: Question, asked: &Datum) -> Search {
+    pub fn search(self, question: GinStrategy, asked: &Datum) -> Search {
         if asked.is_null() {
             return Search::Nothing;
         }
@@ -171,22 +173,22 @@ impl InvertedClass {
         match (question, asked) {
             _ if !self.helps(question) => Search::Everything,
             (_, Datum::Array(array)) if self == InvertedClass::Array => array::search(question, array),
-            (Question::Contains, Datum::Jsonb(_)) => {
+            (GinStrategy::Contains, Datum::Jsonb(_)) => {
                 let mut keys = Vec::new();
                 self.keys(asked, &mut keys);
                 Search::all(keys.into_iter().map(Search::Key))
             }
-            (Question::HasName, _) => name(asked).unwrap_or(Search::Everything),
-            (Question::HasAnyName, _) => Search::any(names()),
-            (Question::HasAllNames, _) => Search::all(names()),
-            (Question::FindsPath, Datum::JsonPath(path)) => path.to_find(self),
-            (Question::Matches, Datum::JsonPath(path)) => path.to_match(self),
-            (Question::Matches, Datum::TsQuery(query)) => lexemes::search(query),
-            (Question::IsLike, Datum::Text(pattern)) => {
-                Search::all(trigrams::of_pattern(pattern).iter().map(|one| Search::Key(trigram_key(one))))
-            }
-            (Question::IsAlike, Datum::Text(text)) => {
-                Search::any(trigrams::of(text).iter().map(|one| Search::Key(trigram_key(one))))
+            (GinStrategy::HasName, _) => name(asked).unwrap_or(Search::Everything),
+            (GinStrategy::HasAnyName, _) => Search::any(names()),
+            (GinStrategy::HasAllNames, _) => Search::all(names()),
+            (GinStrategy::FindsPath, Datum::JsonPath(path)) => path.exists_index_condition(self),
+            (GinStrategy::Matches, Datum::JsonPath(path)) => path.match_index_condition(self),
+            (GinStrategy::Matches, Datum::TsQuery(query)) => lexemes::search(query),
+            (GinStrategy::IsLike, Datum::Text(pattern)) => Search::all(
+                trigrams::like_pattern_trigrams(pattern).iter().map(|one| Search::Key(trigram_key(one))),
+            ),
+            (GinStrategy::IsAlike, Datum::Text(text)) => {
+                Search::any(trigrams::distinct_trigrams(text).iter().map(|one| Search::Key(trigram_key(one))))
             }
             _ => Search::Everything,
         }
@@ -196,7 +198,7 @@ impl InvertedClass {
 /// The kind of component that a key is derived from. It seeds the hash.
 #[derive(Clone, Copy)]
 #[repr(u8)]
-enum Part {
+enum KeyKind {
     /// An object key or a string array element, which is what `?` searches for.
     Name = 1,
     String = 2,
@@ -212,12 +214,12 @@ enum Part {
 }
 
 /// Hashes a component into an index key. `behind` is the hash of the component's path, or 0 for none.
-fn key(behind: u64, part: Part, bytes: &[u8]) -> u64 {
+fn key(behind: u64, part: KeyKind, bytes: &[u8]) -> u64 {
     SipHasher13::new_with_keys(behind, part as u64).hash(bytes)
 }
 
 fn trigram_key(trigram: &str) -> u64 {
-    key(0, Part::Trigram, trigram.as_bytes())
+    key(0, KeyKind::Trigram, trigram.as_bytes())
 }
 
 #[cfg(test)]
@@ -231,7 +233,7 @@ mod tests {
     }
 
     /// Whether an index scan for the condition would return the value.
-    fn leads(class: InvertedClass, question: Question, asked: &Datum, value: &Datum) -> bool {
+    fn leads(class: InvertedClass, question: GinStrategy, asked: &Datum, value: &Datum) -> bool {
         let mut keys = Vec::new();
         class.keys(value, &mut keys);
         class.search(question, asked).fits(&|key| keys.contains(&key))
@@ -246,11 +248,11 @@ mod tests {
         };
         assert_eq!(
             stored(InvertedClass::Document, &json(r#"{"a": "b"}"#)),
-            [key(0, Part::Name, b"a"), key(0, Part::String, b"b")]
+            [key(0, KeyKind::Name, b"a"), key(0, KeyKind::String, b"b")]
         );
-        assert_eq!(key(0, Part::Name, b"a"), SipHasher13::new_with_keys(0, 1).hash(b"a"));
+        assert_eq!(key(0, KeyKind::Name, b"a"), SipHasher13::new_with_keys(0, 1).hash(b"a"));
         let array = Datum::array(Array::of(SqlType::INT4, vec![Datum::Int4(1)]));
-        assert_eq!(stored(InvertedClass::Array, &array), [key(0, Part::Element, &[1, 0x80, 0, 0, 1])]);
+        assert_eq!(stored(InvertedClass::Array, &array), [key(0, KeyKind::Element, &[1, 0x80, 0, 0, 1])]);
     }
 
     #[test]
@@ -266,19 +268,19 @@ mod tests {
                 r#"{"d": 2.5, "e": true}"#,
                 r#"{"f": []}"#,
             ] {
-                assert!(leads(class, Question::Contains, &json(part), &document), "{class:?} {part}");
+                assert!(leads(class, GinStrategy::Contains, &json(part), &document), "{class:?} {part}");
             }
             for part in [r#"{"d": 3}"#, r#"{"a": {"b": ["y"]}}"#, r#"{"e": false}"#, r#"{"a": null, "z": 1}"#]
             {
-                assert!(!leads(class, Question::Contains, &json(part), &document), "{class:?} {part}");
+                assert!(!leads(class, GinStrategy::Contains, &json(part), &document), "{class:?} {part}");
             }
             // A top-level array contains its scalar elements.
-            assert!(leads(class, Question::Contains, &json("\"x\""), &json(r#"["x", 1]"#)));
+            assert!(leads(class, GinStrategy::Contains, &json("\"x\""), &json(r#"["x", 1]"#)));
         }
         // Only `jsonb_path_ops` distinguishes where in the document a value is.
         let elsewhere = json(r#"{"e": 2.5, "d": true}"#);
-        assert!(leads(InvertedClass::Document, Question::Contains, &elsewhere, &document));
-        assert!(!leads(InvertedClass::Paths, Question::Contains, &elsewhere, &document));
+        assert!(leads(InvertedClass::Document, GinStrategy::Contains, &elsewhere, &document));
+        assert!(!leads(InvertedClass::Paths, GinStrategy::Contains, &elsewhere, &document));
     }
 
     #[test]
@@ -290,7 +292,7 @@ mod tests {
         let leads = |question, asked: &[Option<i32>], value: &[Option<i32>]| {
             leads(InvertedClass::Array, question, &array(asked), &array(value))
         };
-        use Question as Q;
+        use GinStrategy as Q;
         assert!(leads(Q::Contains, &[Some(1)], &[Some(2), Some(1)]) && leads(Q::Contains, &[], &[]));
         assert!(!leads(Q::Contains, &[Some(1), Some(3)], &[Some(2), Some(1)]));
         assert!(!leads(Q::Contains, &[None], &[None]), "NULL is contained in nothing");
@@ -317,13 +319,13 @@ mod tests {
                 // This path returns the item `false`, so `@?` is true.
                 "$.a == 9",
             ] {
-                assert!(leads(class, Question::FindsPath, &path(text), &document), "{class:?} {text}");
+                assert!(leads(class, GinStrategy::FindsPath, &path(text), &document), "{class:?} {text}");
             }
-            assert!(!leads(class, Question::FindsPath, &path("$.a ? (@.b == 3)"), &document));
-            assert!(leads(class, Question::Matches, &path("$.a.b == 2 && $.ok == true"), &document));
-            assert!(leads(class, Question::Matches, &path("$.ok"), &document));
-            assert!(!leads(class, Question::Matches, &path("$.a.b == 5"), &document));
+            assert!(!leads(class, GinStrategy::FindsPath, &path("$.a ? (@.b == 3)"), &document));
+            assert!(leads(class, GinStrategy::Matches, &path("$.a.b == 2 && $.ok == true"), &document));
+            assert!(leads(class, GinStrategy::Matches, &path("$.ok"), &document));
+            assert!(!leads(class, GinStrategy::Matches, &path("$.a.b == 5"), &document));
         }
-        assert!(!leads(InvertedClass::Document, Question::FindsPath, &path("$.z"), &document));
+        assert!(!leads(InvertedClass::Document, GinStrategy::FindsPath, &path("$.z"), &document));
     }
 }

@@ -1,9 +1,9 @@
 //! Boolean conditions on GIN index keys.
 
 /// The maximum number of ANDed keys to look up. More keys would hardly filter out more rows.
-const ALL_MAX: usize = 32;
+const CONJUNCTS_MAX: usize = 32;
 /// The maximum number of ORed alternatives. Above it, all rows are scanned.
-const WAYS_MAX: usize = 1000;
+const ALTERNATIVES_MAX: usize = 1000;
 
 /// A boolean condition on the index keys that a matching value must have.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,7 +33,7 @@ impl<K: PartialEq> Search<K> {
                 part if !all.contains(&part) => all.push(part),
                 _ => {}
             }
-            if all.len() >= ALL_MAX {
+            if all.len() >= CONJUNCTS_MAX {
                 break;
             }
         }
@@ -55,7 +55,7 @@ impl<K: PartialEq> Search<K> {
                 Search::Any(ways) => any.extend(ways),
                 way => any.push(way),
             }
-            if any.len() > WAYS_MAX {
+            if any.len() > ALTERNATIVES_MAX {
                 return Search::Everything;
             }
         }

@@ -9,7 +9,7 @@ const GAP_MAX: usize = 1_000_000;
 
 /// Returns the value of `j` after `j[...] = new`. A NULL `j` starts as an array if the path begins with a number, and as an object
 /// otherwise. A SQL NULL `new` is stored as JSON null.
-pub fn assigned(
+pub fn assign_subscript(
     j: &Datum,
     path: &[Option<String>],
     begins_with_number: bool,
@@ -22,7 +22,7 @@ pub fn assigned(
     let changed = match (root(j), path.split_first()) {
         (Some(json), _) => at(json, &path, 0, new)?,
         (None, Some(_)) if begins_with_number => in_array(Vec::new(), &path, 0, new)?,
-        (None, Some((first, rest))) => Node::Object(vec![((*first).into(), made(rest, new)?)]),
+        (None, Some((first, rest))) => Node::Object(vec![((*first).into(), build_missing_path(rest, new)?)]),
         (None, None) => new.into(),
     };
     changed.encode().map(Datum::Jsonb)
@@ -45,7 +45,7 @@ fn at<'a>(json: Json<'a>, path: &[&'a str], level: usize, new: Json<'a>) -> SqlR
         Json::Object(members) => {
             let inner = match members.get(step) {
                 Some(found) => at(found, path, level + 1, new)?,
-                None => made(&path[level + 1..], new)?,
+                None => build_missing_path(&path[level + 1..], new)?,
             };
             let others = members.iter().map(|(key, value)| (key.into(), value.into()));
             // The new member replaces the old one, because the last duplicate key wins.
@@ -81,17 +81,17 @@ fn in_array<'a>(
     let Ok(place) = usize::try_from(n) else {
         return Err(invalid(format!("path element at position {} is out of range: {n}", level + 1)));
     };
-    let new = made(&path[level + 1..], new)?;
-    put_behind(&mut items, place, new)?;
+    let new = build_missing_path(&path[level + 1..], new)?;
+    pad_and_push(&mut items, place, new)?;
     Ok(Node::Array(items))
 }
 
 /// Builds the missing containers along `path`: an array for each integer step and an object for any other.
-fn made<'a>(path: &[&'a str], new: Json<'a>) -> SqlResult<Node<'a>> {
+fn build_missing_path<'a>(path: &[&'a str], new: Json<'a>) -> SqlResult<Node<'a>> {
     path.iter().rev().try_fold(Node::from(new), |inner, step| match step.parse::<i32>() {
         Ok(n) => {
             let mut items = Vec::new();
-            put_behind(&mut items, usize::try_from(n).unwrap_or(0), inner)?;
+            pad_and_push(&mut items, usize::try_from(n).unwrap_or(0), inner)?;
             Ok(Node::Array(items))
         }
         Err(_) => Ok(Node::Object(vec![((*step).into(), inner)])),
@@ -99,7 +99,7 @@ fn made<'a>(path: &[&'a str], new: Json<'a>) -> SqlResult<Node<'a>> {
 }
 
 /// Pads the array with nulls up to index `place`, then appends `new`.
-fn put_behind<'a>(items: &mut Vec<Node<'a>>, place: usize, new: Node<'a>) -> SqlResult<()> {
+fn pad_and_push<'a>(items: &mut Vec<Node<'a>>, place: usize, new: Node<'a>) -> SqlResult<()> {
     let gap = place.saturating_sub(items.len());
     if gap > GAP_MAX {
         let message =
@@ -130,11 +130,15 @@ mod tests {
             ("[1]", &["3", "b"], "true", r#"[1, null, null, {"b": true}]"#),
         ] {
             let path: Vec<Option<String>> = path.iter().map(|step| Some((*step).to_owned())).collect();
-            assert_eq!(assigned(&json(j), &path, false, &json(new)), Ok(json(wanted)), "{j} {path:?}");
+            assert_eq!(
+                assign_subscript(&json(j), &path, false, &json(new)),
+                Ok(json(wanted)),
+                "{j} {path:?}"
+            );
         }
         let one = [Some("1".to_owned())];
-        assert_eq!(assigned(&Datum::Null, &one, true, &Datum::Null), Ok(json("[null, null]")));
-        assert_eq!(assigned(&Datum::Null, &one, false, &json("5")), Ok(json(r#"{"1": 5}"#)));
+        assert_eq!(assign_subscript(&Datum::Null, &one, true, &Datum::Null), Ok(json("[null, null]")));
+        assert_eq!(assign_subscript(&Datum::Null, &one, false, &json("5")), Ok(json(r#"{"1": 5}"#)));
         for (j, step, code) in [
             ("3", Some("a"), "22023"),
             ("[]", Some("-1"), "22023"),
@@ -142,7 +146,8 @@ mod tests {
             ("[]", None, "22004"),
             ("[]", Some("2000000000"), "54000"),
         ] {
-            let error = assigned(&json(j), &[step.map(str::to_owned)], false, &Datum::Null).unwrap_err();
+            let error =
+                assign_subscript(&json(j), &[step.map(str::to_owned)], false, &Datum::Null).unwrap_err();
             assert_eq!(error.sqlstate, code, "{j}[{step:?}]");
         }
     }

@@ -9,14 +9,14 @@ use crate::{Datum, SqlError, SqlResult};
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Document<'a> {
     /// A json value, as its original text.
-    Written(&'a str),
+    JsonText(&'a str),
     /// A jsonb value.
     Encoded(Json<'a>),
 }
 
 /// The top-level contents of a JSON value.
 #[derive(Debug, Clone)]
-pub(crate) enum Opened<'a> {
+pub(crate) enum JsonContents<'a> {
     /// A scalar, with its JSON type name.
     Scalar(&'static str),
     Array(Vec<Document<'a>>),
@@ -27,7 +27,7 @@ impl<'a> Document<'a> {
     /// Wraps a json or jsonb function argument.
     pub(crate) fn of(datum: &'a Datum) -> SqlResult<Document<'a>> {
         match datum {
-            Datum::Text(text) => Ok(Document::Written(text)),
+            Datum::Text(text) => Ok(Document::JsonText(text)),
             Datum::Jsonb(json) => Ok(Document::Encoded(json.root())),
             _ => Err(SqlError::internal("JSON function called with a non-JSON argument")),
         }
@@ -36,15 +36,15 @@ impl<'a> Document<'a> {
     /// Converts the value to a json or jsonb datum, matching its source type.
     pub(crate) fn datum(self) -> SqlResult<Datum> {
         Ok(match self {
-            Document::Written(text) => Datum::text(text),
+            Document::JsonText(text) => Datum::text(text),
             Document::Encoded(json) => Datum::Jsonb(Node::from(json).encode()?),
         })
     }
 
     /// Returns the value as JSON text.
-    pub(crate) fn written(self) -> Cow<'a, str> {
+    pub(crate) fn to_json_text(self) -> Cow<'a, str> {
         match self {
-            Document::Written(text) => Cow::Borrowed(text),
+            Document::JsonText(text) => Cow::Borrowed(text),
             Document::Encoded(json) => {
                 let mut text = String::new();
                 write(json, &mut text);
@@ -54,11 +54,11 @@ impl<'a> Document<'a> {
     }
 
     /// Returns the value as `->>` does: a string is unquoted, and JSON null is `None`.
-    pub(crate) fn shown(self) -> SqlResult<Option<Cow<'a, str>>> {
+    pub(crate) fn to_sql_text(self) -> SqlResult<Option<Cow<'a, str>>> {
         match self {
             Document::Encoded(Json::Null) => Ok(None),
             Document::Encoded(Json::String(text)) => Ok(Some(Cow::Borrowed(text))),
-            Document::Written(text) => {
+            Document::JsonText(text) => {
                 let mut scanner = Scanner::new(text);
                 match scanner.event()? {
                     Some(Event::Null) => Ok(None),
@@ -66,21 +66,21 @@ impl<'a> Document<'a> {
                     _ => Ok(Some(Cow::Borrowed(text))),
                 }
             }
-            Document::Encoded(_) => Ok(Some(self.written())),
+            Document::Encoded(_) => Ok(Some(self.to_json_text())),
         }
     }
 
     /// Returns the top-level elements or members.
-    pub(crate) fn open(self) -> SqlResult<Opened<'a>> {
+    pub(crate) fn contents(self) -> SqlResult<JsonContents<'a>> {
         Ok(match self {
-            Document::Written(text) => return opened(text),
+            Document::JsonText(text) => return opened(text),
             Document::Encoded(json) => match json {
-                Json::Array(items) => Opened::Array(items.iter().map(Document::Encoded).collect()),
+                Json::Array(items) => JsonContents::Array(items.iter().map(Document::Encoded).collect()),
                 Json::Object(members) => {
                     let member = |(key, value)| (Cow::Borrowed(key), Document::Encoded(value));
-                    Opened::Object(members.iter().map(member).collect())
+                    JsonContents::Object(members.iter().map(member).collect())
                 }
-                scalar => Opened::Scalar(scalar.type_name()),
+                scalar => JsonContents::Scalar(scalar.type_name()),
             },
         })
     }
@@ -90,8 +90,8 @@ impl<'a> Document<'a> {
         match self {
             Document::Encoded(Json::Object(members)) => Ok(members.get(key).map(Document::Encoded)),
             Document::Encoded(_) => Ok(None),
-            Document::Written(_) => Ok(match self.open()? {
-                Opened::Object(members) => {
+            Document::JsonText(_) => Ok(match self.contents()? {
+                JsonContents::Object(members) => {
                     members.into_iter().rev().find(|(own, _)| own == key).map(|(_, value)| value)
                 }
                 _ => None,
@@ -107,8 +107,8 @@ impl<'a> Document<'a> {
                 Ok(place(items.len()).and_then(|n| items.get(n)).map(Document::Encoded))
             }
             Document::Encoded(_) => Ok(None),
-            Document::Written(_) => Ok(match self.open()? {
-                Opened::Array(items) => place(items.len()).and_then(|n| items.get(n).copied()),
+            Document::JsonText(_) => Ok(match self.contents()? {
+                JsonContents::Array(items) => place(items.len()).and_then(|n| items.get(n).copied()),
                 _ => None,
             }),
         }
@@ -120,7 +120,7 @@ impl<'a> Document<'a> {
         for step in path {
             let is_array = match at {
                 Document::Encoded(json) => matches!(json, Json::Array(_)),
-                Document::Written(text) => text.trim_start().starts_with('['),
+                Document::JsonText(text) => text.trim_start().starts_with('['),
             };
             let next = match step.trim_start().parse::<i32>() {
                 Ok(n) if is_array => at.element(n.into())?,
@@ -135,7 +135,7 @@ impl<'a> Document<'a> {
 }
 
 /// Splits JSON text into its top-level elements or members.
-fn opened(text: &str) -> SqlResult<Opened<'_>> {
+fn opened(text: &str) -> SqlResult<JsonContents<'_>> {
     let mut scanner = Scanner::new(text);
     let (mut keys, mut values) = (Vec::new(), Vec::new());
     let (mut first, mut depth, mut start) = (Event::Null, 0, 0);
@@ -162,16 +162,16 @@ fn opened(text: &str) -> SqlResult<Opened<'_>> {
             _ => {}
         }
         if depth == 1 {
-            values.push(Document::Written(&text[start..scanner.end()]));
+            values.push(Document::JsonText(&text[start..scanner.end()]));
         }
     }
     Ok(match first {
-        Event::Null => Opened::Scalar("null"),
-        Event::Bool(_) => Opened::Scalar("boolean"),
-        Event::Number(_) => Opened::Scalar("number"),
-        Event::String(_) => Opened::Scalar("string"),
-        Event::ArrayStart => Opened::Array(values),
-        _ => Opened::Object(keys.into_iter().zip(values).collect()),
+        Event::Null => JsonContents::Scalar("null"),
+        Event::Bool(_) => JsonContents::Scalar("boolean"),
+        Event::Number(_) => JsonContents::Scalar("number"),
+        Event::String(_) => JsonContents::Scalar("string"),
+        Event::ArrayStart => JsonContents::Array(values),
+        _ => JsonContents::Object(keys.into_iter().zip(values).collect()),
     })
 }
 
@@ -213,14 +213,14 @@ mod tests {
     #[test]
     fn parts_are_as_they_were_written() {
         let text = r#" {"a" : [1,  2], "b": {"c" : "\u00e4"}, "a": 1.0 } "#;
-        let json = Document::Written(text);
-        let shown = |path: &[&str]| json.at_path(path).unwrap().map(|part| part.written().into_owned());
+        let json = Document::JsonText(text);
+        let shown = |path: &[&str]| json.at_path(path).unwrap().map(|part| part.to_json_text().into_owned());
         assert_eq!(shown(&["a"]).unwrap(), "1.0", "the last of two members counts");
         assert_eq!(shown(&["b"]).unwrap(), r#"{"c" : "\u00e4"}"#);
-        assert_eq!(json.at_path(&["b", "c"]).unwrap().unwrap().shown().unwrap().unwrap(), "ä");
+        assert_eq!(json.at_path(&["b", "c"]).unwrap().unwrap().to_sql_text().unwrap().unwrap(), "ä");
         assert_eq!(shown(&["b", "c", "0"]), None);
-        let array = Document::Written("[1, [2, 3]]");
-        assert_eq!(array.at_path(&["-1", "0"]).unwrap().unwrap().written(), "2");
+        let array = Document::JsonText("[1, [2, 3]]");
+        assert_eq!(array.at_path(&["-1", "0"]).unwrap().unwrap().to_json_text(), "2");
         assert!(array.at_path(&["x"]).unwrap().is_none() && array.element(2).unwrap().is_none());
     }
 

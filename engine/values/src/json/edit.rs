@@ -30,7 +30,7 @@ impl<'a> Change<'a> {
 pub(crate) type Step<'p> = Option<&'p str>;
 
 /// Returns a copy of `json` with `change` applied at `path`.
-pub(crate) fn set(json: Json<'_>, path: &[Step<'_>], change: Change<'_>) -> SqlResult<Jsonb> {
+pub(crate) fn set_path(json: Json<'_>, path: &[Step<'_>], change: Change<'_>) -> SqlResult<Jsonb> {
     if !json.is_container() {
         let what = if matches!(change, Change::Delete) { "delete" } else { "set" };
         return Err(invalid(format!("cannot {what} path in scalar")));
@@ -131,7 +131,7 @@ pub(crate) fn concatenated(a: Json<'_>, b: Json<'_>) -> SqlResult<Jsonb> {
 /// Implements `json_strip_nulls` and `jsonb_strip_nulls`.
 pub(crate) fn without_nulls(document: Document<'_>) -> SqlResult<Datum> {
     match document {
-        Document::Written(text) => text_without_nulls(text).map(Datum::text),
+        Document::JsonText(text) => text_without_nulls(text).map(Datum::text),
         Document::Encoded(json) => stripped(json).encode().map(Datum::Jsonb),
     }
 }

@@ -28,7 +28,7 @@ pub(super) const STRING: u8 = 5;
 pub(super) const ARRAY: u8 = 6;
 pub(super) const OBJECT: u8 = 7;
 /// The size of a container header in bytes: kind, depth and length.
-pub(super) const HEAD: usize = 7;
+pub(super) const CONTAINER_HEADER_BYTES: usize = 7;
 
 /// A jsonb value.
 #[derive(Clone)]
@@ -179,16 +179,16 @@ impl<'a> Table<'a> {
 
     /// Returns the bytes of entry `n` in a table of `parts` entries.
     fn part(self, n: usize, parts: usize) -> &'a [u8] {
-        let start = if n == 0 { 0 } else { self.word(HEAD + 4 * (n - 1)) };
-        let (end, data) = (self.word(HEAD + 4 * n), HEAD + 4 * parts);
+        let start = if n == 0 { 0 } else { self.word(CONTAINER_HEADER_BYTES + 4 * (n - 1)) };
+        let (end, data) = (self.word(CONTAINER_HEADER_BYTES + 4 * n), CONTAINER_HEADER_BYTES + 4 * parts);
         self.0.get(data + start..data + end).unwrap_or_default()
     }
 
     /// Whether the offset table is consistent with the data that follows it.
     fn is_sound(self, parts: usize) -> bool {
-        let table = parts.checked_mul(4).and_then(|table| table.checked_add(HEAD));
+        let table = parts.checked_mul(4).and_then(|table| table.checked_add(CONTAINER_HEADER_BYTES));
         let Some(data) = table.and_then(|table| self.0.len().checked_sub(table)) else { return false };
-        let mut ends = (0..parts).map(|n| self.word(HEAD + 4 * n));
+        let mut ends = (0..parts).map(|n| self.word(CONTAINER_HEADER_BYTES + 4 * n));
         ends.clone().is_sorted() && ends.next_back().unwrap_or(0) == data
     }
 }
@@ -261,7 +261,7 @@ impl<'a> Members<'a> {
     }
 
     /// Returns the byte offset of this object within `whole`, or 0 if it is `whole` itself or lies outside it.
-    pub(crate) fn place_in(self, whole: Json<'_>) -> i64 {
+    pub(crate) fn offset_in(self, whole: Json<'_>) -> i64 {
         let bytes = match whole {
             Json::Array(items) => items.bytes(),
             Json::Object(members) => members.bytes(),
@@ -289,7 +289,10 @@ fn is_sound(bytes: &[u8], depth: usize) -> bool {
     let Some((kind, rest)) = bytes.split_first() else { return false };
     let table = Table(bytes);
     let fits = |parts: usize| {
-        bytes.len() >= HEAD && depth > 0 && (1..=depth).contains(&table.depth()) && table.is_sound(parts)
+        bytes.len() >= CONTAINER_HEADER_BYTES
+            && depth > 0
+            && (1..=depth).contains(&table.depth())
+            && table.is_sound(parts)
     };
     match *kind {
         NULL | FALSE | TRUE => rest.is_empty(),

@@ -9,11 +9,11 @@ use crate::{
 
 /// Appends a value as JSON text, like to_json(). SQL NULL becomes JSON null.
 pub fn append_json(datum: &Datum, ty: SqlType, f: &Formatting<'_>, out: &mut String) -> SqlResult<()> {
-    append_lines(datum, ty, f, false, out)
+    append_json_with_newlines(datum, ty, f, false, out)
 }
 
 /// Like [`append_json`], but if `lines` is set, puts each top-level element or field on its own line.
-pub(crate) fn append_lines(
+pub(crate) fn append_json_with_newlines(
     datum: &Datum,
     ty: SqlType,
     f: &Formatting<'_>,
@@ -105,7 +105,7 @@ fn scalar_text(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> String {
 }
 
 /// Converts a SQL value to a jsonb tree node, like to_jsonb().
-pub(crate) fn node_of<'a>(datum: &'a Datum, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Node<'a>> {
+pub(crate) fn datum_to_node<'a>(datum: &'a Datum, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Node<'a>> {
     Ok(match datum {
         Datum::Null => Node::Null,
         Datum::Bool(b) => Node::Bool(*b),
@@ -125,7 +125,7 @@ pub(crate) fn node_of<'a>(datum: &'a Datum, ty: SqlType, f: &Formatting<'_>) -> 
         Datum::Record(record) => {
             let fields = record.values.iter().zip(&record.shape.fields);
             let member = |(value, field): (&'a Datum, &'a crate::RowField)| {
-                Ok((Cow::Borrowed(field.name.as_str()), node_of(value, field.ty, f)?))
+                Ok((Cow::Borrowed(field.name.as_str()), datum_to_node(value, field.ty, f)?))
             };
             Node::Object(fields.map(member).collect::<SqlResult<_>>()?)
         }
@@ -145,7 +145,7 @@ fn array_node<'a>(
     let is_last = dimension + 1 >= array.dims.len();
     let count = array.dims.get(dimension).map_or(1, |dim| dim.len.max(1) as usize);
     let part = |part: &'a [Datum]| match part {
-        [item] if is_last => node_of(item, array.element, f),
+        [item] if is_last => datum_to_node(item, array.element, f),
         part => array_node(array, part, dimension + 1, f),
     };
     let parts = items.chunks((items.len() / count).max(1)).map(part);
@@ -155,7 +155,7 @@ fn array_node<'a>(
 impl Jsonb {
     /// Converts a SQL value to jsonb, like to_jsonb(). SQL NULL becomes JSON null.
     pub fn of(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Jsonb> {
-        node_of(datum, ty, f)?.encode()
+        datum_to_node(datum, ty, f)?.encode()
     }
 
     /// Builds a jsonb array from its elements.

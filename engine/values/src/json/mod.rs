@@ -27,17 +27,17 @@ mod write;
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-pub use assign::assigned;
-pub(crate) use document::{Document, Opened};
-pub(crate) use edit::{Change, Step, concatenated, set, without_nulls};
+pub use assign::assign_subscript;
+pub(crate) use document::{Document, JsonContents};
+pub(crate) use edit::{Change, Step, concatenated, set_path, without_nulls};
 pub use encoded::{Elements, Json, Jsonb, Members, Number};
 pub use from_sql::{append_json, json_key};
-pub(crate) use from_sql::{append_lines, node_of};
+pub(crate) use from_sql::{append_json_with_newlines, datum_to_node};
 pub(crate) use node::Node;
 pub(crate) use order::{compare, compare_numbers, contains, encode_key};
-pub(crate) use scan::{Event, Scanner, check};
+pub(crate) use scan::{Event, Scanner, validate_json};
 pub(crate) use string::quote;
-pub(crate) use to_sql::populated;
+pub(crate) use to_sql::populate_record;
 pub(crate) use write::{pretty, write};
 
 /// The maximum nesting depth of JSON objects and arrays.

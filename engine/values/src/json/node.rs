@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use bytes::BytesMut;
 
-use super::encoded::{ARRAY, FALSE, HEAD, INTEGER, NULL, NUMERIC, OBJECT, STRING, TRUE};
+use super::encoded::{ARRAY, CONTAINER_HEADER_BYTES, FALSE, INTEGER, NULL, NUMERIC, OBJECT, STRING, TRUE};
 use super::{Event, Json, Jsonb, Number, Scanner, check_depth};
 use crate::{Datum, Numeric, SqlError, SqlResult, SqlType, encode_binary, large, sqlstate};
 
@@ -171,18 +171,18 @@ fn put_head(kind: u8, len: usize, parts: usize, out: &mut Vec<u8>) -> usize {
     let start = out.len();
     out.extend_from_slice(&[kind, 0, 0]);
     out.extend_from_slice(&(len as u32).to_le_bytes());
-    out.resize(start + HEAD + 4 * parts, 0);
+    out.resize(start + CONTAINER_HEADER_BYTES + 4 * parts, 0);
     start
 }
 
 /// Records the current end of `out` as the end offset of entry `n`.
 fn end_part(start: usize, n: usize, parts: usize, out: &mut [u8]) -> SqlResult<()> {
-    let end = out.len() - (start + HEAD + 4 * parts);
+    let end = out.len() - (start + CONTAINER_HEADER_BYTES + 4 * parts);
     if out.len() > large::MAX_VALUE {
         let message = format!("total size of jsonb values exceeds the maximum of {} bytes", large::MAX_VALUE);
         return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message));
     }
-    let at = start + HEAD + 4 * n;
+    let at = start + CONTAINER_HEADER_BYTES + 4 * n;
     out[at..at + 4].copy_from_slice(&(end as u32).to_le_bytes());
     Ok(())
 }

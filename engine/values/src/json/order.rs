@@ -8,7 +8,7 @@ use crate::TextOrder;
 use crate::key::encode_numeric;
 
 /// If more than this many scalars are looked up in an array, its elements are first put into a sorted set.
-const MANY: usize = 16;
+const LINEAR_SEARCH_MAX: usize = 16;
 
 /// Returns the sort rank of a JSON type: object > array > boolean > number > string > null.
 fn rank(json: Json<'_>) -> u8 {
@@ -125,7 +125,7 @@ fn contains_inner(whole: Json<'_>, part: Json<'_>) -> bool {
                 key
             };
             let known: Option<BTreeSet<Vec<u8>>> =
-                (scalars(part).nth(MANY).is_some()).then(|| scalars(whole).map(key).collect());
+                (scalars(part).nth(LINEAR_SEARCH_MAX).is_some()).then(|| scalars(whole).map(key).collect());
             part.iter().all(|item| match &known {
                 Some(known) if !item.is_container() => known.contains(&key(item)),
                 _ => whole.iter().any(|own| contains_inner(own, item)),

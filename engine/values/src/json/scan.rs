@@ -3,11 +3,11 @@
 use std::borrow::Cow;
 
 use super::check_depth;
-use super::string::{Fault, unescape};
+use super::string::{EscapeError, unescape};
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The maximum number of input bytes shown in an error's context line.
-const SHOWN: usize = 50;
+const CONTEXT_BYTES_MAX: usize = 50;
 
 /// A parser event. Strings are the raw text between the quotes, with escapes intact.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -62,7 +62,7 @@ pub(crate) struct Scanner<'t> {
 }
 
 /// Checks that the text is valid JSON.
-pub(crate) fn check(text: &str) -> SqlResult<()> {
+pub(crate) fn validate_json(text: &str) -> SqlResult<()> {
     let mut scanner = Scanner::new(text);
     while scanner.event()?.is_some() {}
     Ok(())
@@ -120,15 +120,15 @@ impl<'t> Scanner<'t> {
         unescape(raw).map(Cow::Owned).map_err(|(end, fault)| {
             let start = raw.as_ptr() as usize - self.text.as_ptr() as usize;
             let (code, message, detail) = match fault {
-                Fault::Zero => {
+                EscapeError::Zero => {
                     ("22P05", "unsupported Unicode escape sequence", "\\u0000 cannot be converted to text.")
                 }
-                Fault::HighSurrogate => (
+                EscapeError::HighSurrogate => (
                     sqlstate::INVALID_TEXT,
                     INVALID,
                     "Unicode high surrogate must not follow a high surrogate.",
                 ),
-                Fault::LoneSurrogate => {
+                EscapeError::LoneSurrogate => {
                     (sqlstate::INVALID_TEXT, INVALID, "Unicode low surrogate must follow a high surrogate.")
                 }
             };
@@ -313,7 +313,7 @@ impl<'t> Scanner<'t> {
         let before = &self.text[..end];
         let line = before.rfind('\n').map_or(0, |at| at + 1);
         let mut start = line;
-        while end - start >= SHOWN {
+        while end - start >= CONTEXT_BYTES_MAX {
             start += self.text[start..].chars().next().map_or(1, char::len_utf8);
         }
         if start - line <= 3 {
@@ -360,7 +360,7 @@ mod tests {
             ("[1 2]", "Expected \",\" or \"]\", but found \"2\".", "JSON data, line 1: [1 2..."),
             ("[1,]", "Expected JSON value, but found \"]\".", "JSON data, line 1: [1,]"),
         ] {
-            let error = check(text).unwrap_err();
+            let error = validate_json(text).unwrap_err();
             assert_eq!(error.message, INVALID, "{text}");
             assert_eq!((error.detail.as_deref(), error.context.as_deref()), (Some(detail), Some(context)));
         }
@@ -369,8 +369,8 @@ mod tests {
     #[test]
     fn depth_has_a_limit_that_is_not_the_stack() {
         let nested = |depth: usize| "[".repeat(depth) + &"]".repeat(depth);
-        assert!(check(&nested(super::super::DEPTH_MAX)).is_ok());
-        let error = check(&"[".repeat(10_000_000)).unwrap_err();
+        assert!(validate_json(&nested(super::super::DEPTH_MAX)).is_ok());
+        let error = validate_json(&"[".repeat(10_000_000)).unwrap_err();
         assert_eq!(error.sqlstate, sqlstate::STATEMENT_TOO_COMPLEX);
     }
 }

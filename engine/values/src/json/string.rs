@@ -27,7 +27,7 @@ pub(crate) fn quote(text: &str, out: &mut String) {
 
 /// The reason why a Unicode escape is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fault {
+pub(super) enum EscapeError {
     /// The escape `\u0000`, which text cannot hold.
     Zero,
     /// A high surrogate that follows another high surrogate.
@@ -38,7 +38,7 @@ pub(super) enum Fault {
 
 /// Decodes the raw contents of a string whose escapes are syntactically valid. An error includes the byte offset after the invalid
 /// escape.
-pub(super) fn unescape(raw: &str) -> Result<String, (usize, Fault)> {
+pub(super) fn unescape(raw: &str) -> Result<String, (usize, EscapeError)> {
     let mut out = String::with_capacity(raw.len());
     let mut high = None;
     let mut at = 0;
@@ -48,7 +48,7 @@ pub(super) fn unescape(raw: &str) -> Result<String, (usize, Fault)> {
         if plain > 0 {
             if high.is_some() {
                 let first = rest.chars().next().map_or(1, char::len_utf8);
-                return Err((at + first, Fault::LoneSurrogate));
+                return Err((at + first, EscapeError::LoneSurrogate));
             }
             out.push_str(&rest[..plain]);
             at += plain;
@@ -70,16 +70,16 @@ pub(super) fn unescape(raw: &str) -> Result<String, (usize, Fault)> {
                 high = Some(code);
                 continue;
             }
-            (0xd800..0xdc00, Some(_)) => return Err((at, Fault::HighSurrogate)),
+            (0xd800..0xdc00, Some(_)) => return Err((at, EscapeError::HighSurrogate)),
             (0xdc00..0xe000, Some(high)) => 0x10000 + ((high - 0xd800) << 10) + (code - 0xdc00),
-            (0xdc00..0xe000, None) | (_, Some(_)) => return Err((at, Fault::LoneSurrogate)),
-            (0, None) => return Err((at, Fault::Zero)),
+            (0xdc00..0xe000, None) | (_, Some(_)) => return Err((at, EscapeError::LoneSurrogate)),
+            (0, None) => return Err((at, EscapeError::Zero)),
             (code, None) => code,
         };
         out.extend(char::from_u32(code));
     }
     match high {
-        Some(_) => Err((raw.len() + 1, Fault::LoneSurrogate)),
+        Some(_) => Err((raw.len() + 1, EscapeError::LoneSurrogate)),
         None => Ok(out),
     }
 }
@@ -101,12 +101,12 @@ mod tests {
     #[test]
     fn halves_of_pairs_are_no_characters() {
         for (raw, end, fault) in [
-            (r"a\u0000b", 7, Fault::Zero),
-            (r"\ud800", 7, Fault::LoneSurrogate),
-            (r"\ud800x", 7, Fault::LoneSurrogate),
-            (r"\ud800\n", 8, Fault::LoneSurrogate),
-            (r"\ud800\ud800", 12, Fault::HighSurrogate),
-            (r"\udc00", 6, Fault::LoneSurrogate),
+            (r"a\u0000b", 7, EscapeError::Zero),
+            (r"\ud800", 7, EscapeError::LoneSurrogate),
+            (r"\ud800x", 7, EscapeError::LoneSurrogate),
+            (r"\ud800\n", 8, EscapeError::LoneSurrogate),
+            (r"\ud800\ud800", 12, EscapeError::HighSurrogate),
+            (r"\udc00", 6, EscapeError::LoneSurrogate),
         ] {
             assert_eq!(unescape(raw), Err((end, fault)), "{raw}");
         }

@@ -2,23 +2,23 @@
 
 use std::sync::Arc;
 
-use super::{Document, Json, Opened};
+use super::{Document, Json, JsonContents};
 use crate::array::Dimension;
 use crate::{
     Array, Datum, Formatting, Record, RowShape, SqlError, SqlResult, SqlType, decode_text, oids, sqlstate,
 };
 
 /// Converts a JSON object to a record. A field without a matching key takes its value from `base`, or is NULL.
-pub(crate) fn populated(
+pub(crate) fn populate_record(
     document: Document<'_>,
     shape: &Arc<RowShape>,
     base: Option<&Record>,
     f: &Formatting<'_>,
 ) -> SqlResult<Datum> {
-    let mut members = match document.open()? {
-        Opened::Object(members) => members,
+    let mut members = match document.contents()? {
+        JsonContents::Object(members) => members,
         other => {
-            let what = if matches!(other, Opened::Array(_)) { "an array" } else { "a scalar" };
+            let what = if matches!(other, JsonContents::Array(_)) { "an array" } else { "a scalar" };
             let message = format!("cannot call populate_composite on {what}");
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
         }
@@ -33,11 +33,11 @@ pub(crate) fn populated(
             // A nested record also takes its missing fields from the base value.
             Some((_, value))
                 if let Some(row) = before.and_then(Datum::as_record)
-                    && matches!(value.open()?, Opened::Object(_)) =>
+                    && matches!(value.contents()?, JsonContents::Object(_)) =>
             {
-                populated(*value, &row.shape, Some(row), f)
+                populate_record(*value, &row.shape, Some(row), f)
             }
-            Some((_, value)) => value_as(*value, field.ty, f, &field.name),
+            Some((_, value)) => json_to_datum(*value, field.ty, f, &field.name),
             None => Ok(before.cloned().unwrap_or_default()),
         }
     };
@@ -46,38 +46,39 @@ pub(crate) fn populated(
 }
 
 /// Converts a JSON value to the SQL type `ty`. `key` identifies the value in error messages.
-pub(crate) fn value_as(
+pub(crate) fn json_to_datum(
     document: Document<'_>,
     ty: SqlType,
     f: &Formatting<'_>,
     key: &str,
 ) -> SqlResult<Datum> {
-    let Some(text) = document.shown()? else { return Ok(Datum::Null) };
+    let Some(text) = document.to_sql_text()? else { return Ok(Datum::Null) };
     let is_string = match document {
         Document::Encoded(json) => matches!(json, Json::String(_)),
-        Document::Written(text) => text.trim_start().starts_with('"'),
+        Document::JsonText(text) => text.trim_start().starts_with('"'),
     };
     match ty.element() {
-        _ if matches!(ty.oid, oids::JSON | oids::JSONB) => decode_text(&document.written(), ty, f),
+        _ if matches!(ty.oid, oids::JSON | oids::JSONB) => decode_text(&document.to_json_text(), ty, f),
         Some(element) if !is_string => array_as(document, element, f, key),
-        None if ty.is_row() && !is_string => populated(document, &f.row_shape(ty)?, None, f),
+        None if ty.is_row() && !is_string => populate_record(document, &f.row_shape(ty)?, None, f),
         _ => decode_text(&text, ty, f),
     }
 }
 
 fn array_as(document: Document<'_>, element: SqlType, f: &Formatting<'_>, key: &str) -> SqlResult<Datum> {
-    let Opened::Array(items) = document.open()? else {
+    let JsonContents::Array(items) = document.contents()? else {
         let error = SqlError::new(sqlstate::INVALID_TEXT, "expected JSON array");
         return Err(error.hint(format!("See the value of key \"{key}\".")));
     };
     // A nested JSON array is an inner dimension, unless the element type is json or jsonb.
     let is_inner = |item: &Document<'_>| match item {
         Document::Encoded(json) => matches!(json, Json::Array(_)),
-        Document::Written(text) => text.starts_with('['),
+        Document::JsonText(text) => text.starts_with('['),
     };
     let is_json = matches!(element.oid, oids::JSON | oids::JSONB);
     if is_json || !items.iter().any(is_inner) {
-        let values = items.iter().map(|item| value_as(*item, element, f, key)).collect::<SqlResult<_>>()?;
+        let values =
+            items.iter().map(|item| json_to_datum(*item, element, f, key)).collect::<SqlResult<_>>()?;
         return Ok(Datum::array(Array::of(element, values)));
     }
     let malformed = || {
@@ -115,7 +116,8 @@ mod tests {
         let shape = Arc::new(RowShape { ty, fields });
         let types = UserTypes::new(Vec::new(), vec![shape.clone()]);
         let f = Formatting { catalog: &types, ..Formatting::default() };
-        let read = |text: &str, base: Option<&Record>| populated(Document::Written(text), &shape, base, &f);
+        let read =
+            |text: &str, base: Option<&Record>| populate_record(Document::JsonText(text), &shape, base, &f);
         let shown = |text: &str| text_of(&read(text, None).unwrap(), ty, &f);
         assert_eq!(
             shown(r#"{"x": "5", "y": [[1,"2"],[3,null]], "j": {"a" : 1}, "q": 1}"#),

@@ -1,6 +1,6 @@
 //! jsonpath arithmetic.
 
-use super::eval::{Fault, Outcome, Run, Scope, Value};
+use super::eval::{EvalError, Outcome, PathEvaluation, Scope, Value};
 use super::{Expr, Operator};
 use crate::json::Json;
 use crate::{Numeric, SqlResult};
@@ -24,7 +24,7 @@ impl Operator {
     }
 }
 
-impl<'a> Run<'a> {
+impl<'a> PathEvaluation<'a> {
     /// Evaluates an operand, which must yield exactly one number.
     pub(super) fn operand(
         &self,
@@ -36,7 +36,7 @@ impl<'a> Run<'a> {
         let values = self.values(expr, true, scope)?;
         match values.first().and_then(Value::json) {
             Some(Json::Number(n)) if values.len() == 1 => Ok(n.numeric()),
-            _ => Err(scope.misfit("22038", || {
+            _ => Err(scope.raise_or_suppress("22038", || {
                 let side = if matches!(side, Operand::Left) { "left" } else { "right" };
                 format!("{side} operand of jsonpath operator {} is not a single numeric value", op.symbol())
             })),
@@ -51,7 +51,7 @@ impl<'a> Run<'a> {
         scope: Scope<'_, 'a>,
     ) -> Outcome<Value<'a>> {
         let Some(Json::Number(n)) = value.json() else {
-            return Err(scope.misfit("2203B", || {
+            return Err(scope.raise_or_suppress("2203B", || {
                 let sign = if is_minus { '-' } else { '+' };
                 format!("operand of unary jsonpath operator {sign} is not a numeric value")
             }));
@@ -61,10 +61,10 @@ impl<'a> Run<'a> {
 }
 
 /// Maps a suppressed error to `None`, which makes a predicate unknown. Other errors propagate.
-pub(super) fn known<T>(outcome: Outcome<T>) -> Outcome<Option<T>> {
+pub(super) fn suppressed_to_none<T>(outcome: Outcome<T>) -> Outcome<Option<T>> {
     match outcome {
         Ok(value) => Ok(Some(value)),
-        Err(Fault::Misfit) => Ok(None),
+        Err(EvalError::Suppressed) => Ok(None),
         Err(error) => Err(error),
     }
 }

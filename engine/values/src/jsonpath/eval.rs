@@ -2,13 +2,13 @@
 //! the first result.
 
 use super::arithmetic::Operand;
-use super::method::Moment;
+use super::method::DateTimeItem;
 use super::{Accessor, Expr, JsonPath};
 use crate::json::{Json, Jsonb, Node, Number};
 use crate::{Formatting, Numeric, SqlError, SqlResult};
 
 /// One evaluation of a jsonpath against a jsonb value.
-pub(crate) struct Run<'a> {
+pub(crate) struct PathEvaluation<'a> {
     pub(crate) path: &'a JsonPath,
     pub(crate) root: Json<'a>,
     /// The `vars` object, which holds the values of the path's variables.
@@ -22,7 +22,7 @@ pub(crate) struct Run<'a> {
 
 /// How much of the result the caller needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Wanted {
+pub(crate) enum ResultMode {
     /// Only whether any item matches.
     Any,
     /// All matching items.
@@ -33,24 +33,24 @@ pub(crate) enum Wanted {
 #[derive(Debug, Clone)]
 pub(super) enum Value<'a> {
     Part(Json<'a>),
-    Made(Jsonb),
-    Time(Box<Moment>),
+    Computed(Jsonb),
+    Time(Box<DateTimeItem>),
 }
 
 impl<'a> Value<'a> {
     pub(super) fn number(n: Numeric) -> SqlResult<Value<'a>> {
-        Node::Number(n).encode().map(Value::Made)
+        Node::Number(n).encode().map(Value::Computed)
     }
 
     pub(super) fn string(text: &str) -> SqlResult<Value<'a>> {
-        Node::String(text.into()).encode().map(Value::Made)
+        Node::String(text.into()).encode().map(Value::Computed)
     }
 
     /// Returns the item as JSON, or `None` for a datetime.
     pub(super) fn json(&self) -> Option<Json<'_>> {
         match self {
             Value::Part(json) => Some(*json),
-            Value::Made(json) => Some(json.root()),
+            Value::Computed(json) => Some(json.root()),
             Value::Time(_) => None,
         }
     }
@@ -58,7 +58,7 @@ impl<'a> Value<'a> {
     fn into_jsonb(self) -> SqlResult<Jsonb> {
         match self {
             Value::Part(json) => Node::from(json).encode(),
-            Value::Made(json) => Ok(json),
+            Value::Computed(json) => Ok(json),
             Value::Time(moment) => Node::String(moment.text.as_str().into()).encode(),
         }
     }
@@ -66,20 +66,20 @@ impl<'a> Value<'a> {
 
 /// The reason why evaluation stopped early.
 #[derive(Debug)]
-pub(super) enum Fault {
+pub(super) enum EvalError {
     /// A suppressed error: the data does not match the path, in a context that does not raise errors.
-    Misfit,
+    Suppressed,
     Error(SqlError),
 }
 
-impl From<SqlError> for Fault {
-    fn from(error: SqlError) -> Fault {
-        Fault::Error(error)
+impl From<SqlError> for EvalError {
+    fn from(error: SqlError) -> EvalError {
+        EvalError::Error(error)
     }
 }
 
 /// The result of an evaluation step. The default payload is whether any item was found.
-pub(super) type Outcome<T = bool> = Result<T, Fault>;
+pub(super) type Outcome<T = bool> = Result<T, EvalError>;
 
 /// The collected result items, or `None` if only their existence matters.
 pub(super) struct Found<'a>(Option<Vec<Value<'a>>>);
@@ -114,20 +114,24 @@ impl<'s, 'a> Scope<'s, 'a> {
         Scope { current, ..self }
     }
 
-    pub(super) fn misfit(&self, sqlstate: &'static str, message: impl FnOnce() -> String) -> Fault {
-        if self.throws { Fault::Error(SqlError::new(sqlstate, message())) } else { Fault::Misfit }
+    pub(super) fn raise_or_suppress(
+        &self,
+        sqlstate: &'static str,
+        message: impl FnOnce() -> String,
+    ) -> EvalError {
+        if self.throws { EvalError::Error(SqlError::new(sqlstate, message())) } else { EvalError::Suppressed }
     }
 
     /// Raises or suppresses an existing error, depending on `throws`.
-    pub(super) fn failed(&self, error: SqlError) -> Fault {
-        if self.throws { Fault::Error(error) } else { Fault::Misfit }
+    pub(super) fn failed(&self, error: SqlError) -> EvalError {
+        if self.throws { EvalError::Error(error) } else { EvalError::Suppressed }
     }
 }
 
-impl<'a> Run<'a> {
+impl<'a> PathEvaluation<'a> {
     /// Evaluates the path, and returns whether any item matched along with the items. With [`Wanted::Any`], the list may be
     /// incomplete. After a suppressed error, the flag is `None` and the list holds the items found so far.
-    pub(crate) fn search(&self, wanted: Wanted) -> SqlResult<(Option<bool>, Vec<Jsonb>)> {
+    pub(crate) fn search(&self, wanted: ResultMode) -> SqlResult<(Option<bool>, Vec<Jsonb>)> {
         if !matches!(self.variables, Json::Object(_)) {
             let detail = "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.";
             return Err(SqlError::new("22023", "\"vars\" argument is not an object").detail(detail));
@@ -135,11 +139,11 @@ impl<'a> Run<'a> {
         let whole = Value::Part(self.root);
         let scope = Scope { current: &whole, len: None, lenient: !self.path.strict, throws: !self.silent };
         // A strict path must be evaluated completely, because a later item may raise an error.
-        let all = wanted == Wanted::All || self.path.strict;
+        let all = wanted == ResultMode::All || self.path.strict;
         let mut found = Found(all.then(Vec::new));
         let any = match self.run(&self.path.root, &[], scope, &mut found) {
-            Err(Fault::Misfit) => None,
-            Err(Fault::Error(error)) => return Err(error),
+            Err(EvalError::Suppressed) => None,
+            Err(EvalError::Error(error)) => return Err(error),
             Ok(any) => Some(any),
         };
         let values = found.0.unwrap_or_default();
@@ -195,7 +199,7 @@ impl<'a> Run<'a> {
                 let b = self.operand(&pair.1, *op, right, scope)?;
                 Value::number(op.apply(&a, &b).map_err(|error| scope.failed(error))?)?
             }
-            condition => match self.truth(condition, scope)? {
+            condition => match self.evaluate_predicate(condition, scope)? {
                 Some(is_so) => Value::Part(Json::Bool(is_so)),
                 None => Value::Part(Json::Null),
             },
@@ -221,10 +225,10 @@ impl<'a> Run<'a> {
         for value in values {
             match &value {
                 Value::Part(Json::Array(items)) => all.extend(items.iter().map(Value::Part)),
-                Value::Made(json) => match json.root() {
+                Value::Computed(json) => match json.root() {
                     Json::Array(items) => {
                         for item in items.iter() {
-                            all.push(Value::Made(Node::from(item).encode()?));
+                            all.push(Value::Computed(Node::from(item).encode()?));
                         }
                     }
                     _ => all.push(value),
@@ -236,7 +240,7 @@ impl<'a> Run<'a> {
     }
 
     /// Whether an expression yields any item.
-    pub(super) fn gives_any(&self, expr: &'a Expr, scope: Scope<'_, 'a>) -> Outcome {
+    pub(super) fn yields_any(&self, expr: &'a Expr, scope: Scope<'_, 'a>) -> Outcome {
         if self.is_lax() {
             return self.run(expr, &[], scope, &mut Found(None));
         }
@@ -310,13 +314,14 @@ impl<'a> Run<'a> {
         }
         let misfit = |sqlstate: &'static str, message: &str| match scope.lenient {
             true => Ok(false),
-            false => Err(scope.misfit(sqlstate, || message.to_owned())),
+            false => Err(scope.raise_or_suppress(sqlstate, || message.to_owned())),
         };
         match (step, &value) {
             (Accessor::Key(name), Value::Part(Json::Object(members))) => match members.get(name) {
                 Some(member) => self.next(Value::Part(member), rest, scope, out),
                 None if scope.lenient => Ok(false),
-                None => Err(scope.misfit("2203A", || format!("JSON object does not contain key \"{name}\""))),
+                None => Err(scope
+                    .raise_or_suppress("2203A", || format!("JSON object does not contain key \"{name}\""))),
             },
             (Accessor::Key(_), _) => {
                 misfit("2203A", "jsonpath member accessor can only be applied to an object")
@@ -346,10 +351,12 @@ impl<'a> Run<'a> {
                 }
                 Ok(any)
             }
-            (Accessor::Filter(condition), _) => match self.truth(condition, scope.with_current(&value))? {
-                Some(true) => self.next(value, rest, scope, out),
-                _ => Ok(false),
-            },
+            (Accessor::Filter(condition), _) => {
+                match self.evaluate_predicate(condition, scope.with_current(&value))? {
+                    Some(true) => self.next(value, rest, scope, out),
+                    _ => Ok(false),
+                }
+            }
             (Accessor::Method(super::Method::KeyValue), _) => self.key_values(&value, rest, scope, out),
             (Accessor::Method(method), _) => {
                 self.next(self.method(*method, &value, scope)?, rest, scope, out)
@@ -420,7 +427,7 @@ impl<'a> Run<'a> {
             _ if scope.lenient => return Ok(false),
             _ => {
                 let message = "jsonpath array accessor can only be applied to an array";
-                return Err(scope.misfit("22039", || message.to_owned()));
+                return Err(scope.raise_or_suppress("22039", || message.to_owned()));
             }
         };
         // In lax mode, a non-array is treated as a one-element array.
@@ -431,7 +438,8 @@ impl<'a> Run<'a> {
             let from = self.subscript(from, inner)?;
             let to = to.as_ref().map_or(Ok(from), |to| self.subscript(to, inner))?;
             if !scope.lenient && (from < 0 || from > to || to >= len as i64) {
-                return Err(scope.misfit("22033", || "jsonpath array subscript is out of bounds".to_owned()));
+                return Err(scope
+                    .raise_or_suppress("22033", || "jsonpath array subscript is out of bounds".to_owned()));
             }
             for n in from.max(0)..=to.min(len as i64 - 1) {
                 let item = match items {
@@ -457,12 +465,12 @@ impl<'a> Run<'a> {
         };
         let whole = whole.filter(|n| i32::try_from(*n).is_ok());
         whole.ok_or_else(|| {
-            scope.misfit("22033", || "jsonpath array subscript is out of integer range".to_owned())
+            scope.raise_or_suppress("22033", || "jsonpath array subscript is out of integer range".to_owned())
         })
     }
 
     /// Applies the remaining accessors to a value that was computed during evaluation.
-    pub(super) fn next_in_made(
+    pub(super) fn next_in_computed(
         &self,
         made: Jsonb,
         rest: &'a [Accessor],
@@ -470,34 +478,34 @@ impl<'a> Run<'a> {
         out: &mut Found<'a>,
     ) -> Outcome {
         if rest.is_empty() {
-            return self.next(Value::Made(made), rest, scope, out);
+            return self.next(Value::Computed(made), rest, scope, out);
         }
-        search_made(self, &made, rest, scope, out)
+        search_computed(self, &made, rest, scope, out)
     }
 }
 
 /// Evaluates accessors on a temporary value, and copies the results so that they outlive it.
-fn search_made<'m, 'a: 'm>(
-    run: &Run<'a>,
+fn search_computed<'m, 'a: 'm>(
+    run: &PathEvaluation<'a>,
     made: &'m Jsonb,
     rest: &'m [Accessor],
     scope: Scope<'_, 'a>,
     out: &mut Found<'a>,
 ) -> Outcome {
-    let run: &Run<'m> = run;
+    let run: &PathEvaluation<'m> = run;
     let mut found: Found<'m> = Found(out.0.is_some().then(Vec::new));
     let any = run.next(Value::Part(made.root()), rest, scope, &mut found)?;
     if let Some(all) = &mut out.0 {
         for value in found.0.into_iter().flatten() {
             all.push(match value {
                 Value::Time(moment) => Value::Time(moment),
-                other => Value::Made(other.into_jsonb()?),
+                other => Value::Computed(other.into_jsonb()?),
             });
         }
     }
     Ok(any)
 }
 
-fn not_a_number(scope: Scope<'_, '_>) -> Fault {
-    scope.misfit("22033", || "jsonpath array subscript is not a single numeric value".to_owned())
+fn not_a_number(scope: Scope<'_, '_>) -> EvalError {
+    scope.raise_or_suppress("22033", || "jsonpath array subscript is not a single numeric value".to_owned())
 }

@@ -132,7 +132,7 @@ fn number(text: &str) -> SqlResult<Option<&str>> {
 
 /// Consumes an unquoted name, decoding its escapes.
 fn word(rest: &mut &str) -> SqlResult<String> {
-    let (mut name, mut halves) = (String::new(), Halves::default());
+    let (mut name, mut halves) = (String::new(), SurrogateDecoder::default());
     while let Some(c) = rest.chars().next() {
         if c == '\\' {
             halves.put(escape(rest)?, &mut name)?;
@@ -149,7 +149,7 @@ fn word(rest: &mut &str) -> SqlResult<String> {
 
 /// Consumes a double-quoted string, decoding its escapes.
 fn quoted(rest: &mut &str) -> SqlResult<String> {
-    let (mut text, mut halves) = (String::new(), Halves::default());
+    let (mut text, mut halves) = (String::new(), SurrogateDecoder::default());
     *rest = &rest[1..];
     loop {
         match rest.chars().next() {
@@ -207,9 +207,9 @@ fn escape(rest: &mut &str) -> SqlResult<u32> {
 
 /// Combines UTF-16 surrogate pairs. It holds the pending high surrogate, if any.
 #[derive(Default)]
-struct Halves(Option<u32>);
+struct SurrogateDecoder(Option<u32>);
 
-impl Halves {
+impl SurrogateDecoder {
     fn put(&mut self, code: u32, out: &mut String) -> SqlResult<()> {
         let invalid = |detail: &str| {
             SqlError::new(sqlstate::INVALID_TEXT, "invalid input syntax for type jsonpath").detail(detail)

@@ -2,12 +2,12 @@
 
 use std::cmp::Ordering;
 
-use super::eval::{Found, Outcome, Run, Scope, Value};
+use super::eval::{Found, Outcome, PathEvaluation, Scope, Value};
 use super::{Accessor, Method};
 use crate::cast::cast;
 use crate::datetime::date_plus_time;
 use crate::json::{Json, Node, Number};
-use crate::patterns::read_date;
+use crate::patterns::parse_date_with_template;
 use crate::{
     Datum, Numeric, SqlError, SqlResult, SqlType, TimeTz, compare, decode_text, oids, sqlstate, text_of,
 };
@@ -17,14 +17,14 @@ const TIMES: [u32; 2] = [1083, 1266];
 
 /// A datetime item, as returned by `.datetime()`.
 #[derive(Debug, Clone)]
-pub(super) struct Moment {
+pub(super) struct DateTimeItem {
     datum: Datum,
     ty: SqlType,
     /// The value in ISO 8601 format.
     pub(super) text: String,
 }
 
-impl<'a> Run<'a> {
+impl<'a> PathEvaluation<'a> {
     /// Applies an item method that maps one item to one item.
     pub(super) fn method(
         &self,
@@ -45,7 +45,7 @@ impl<'a> Run<'a> {
             (Method::Size, _) if self.is_lax() => Value::Part(Json::Number(Number::Integer(1))),
             (Method::Size, _) => {
                 let message = "jsonpath item method .size() can only be applied to an array";
-                return Err(scope.misfit("22039", || message.to_owned()));
+                return Err(scope.raise_or_suppress("22039", || message.to_owned()));
             }
             (Method::Double, _) => Value::number(double(json, scope)?)?,
             (_, Some(Json::Number(n))) => {
@@ -58,7 +58,7 @@ impl<'a> Run<'a> {
             }
             _ => {
                 let name = method.name();
-                return Err(scope.misfit("22036", || {
+                return Err(scope.raise_or_suppress("22036", || {
                     format!("jsonpath item method .{name}() can only be applied to a numeric value")
                 }));
             }
@@ -75,9 +75,9 @@ impl<'a> Run<'a> {
     ) -> Outcome {
         let Value::Part(Json::Object(members)) = value else {
             let message = "jsonpath item method .keyvalue() can only be applied to an object";
-            return Err(scope.misfit("2203C", || message.to_owned()));
+            return Err(scope.raise_or_suppress("2203C", || message.to_owned()));
         };
-        let id = members.place_in(self.root);
+        let id = members.offset_in(self.root);
         let mut any = false;
         for (key, value) in members.iter() {
             let members = vec![
@@ -85,7 +85,7 @@ impl<'a> Run<'a> {
                 ("key".into(), Node::String(key.into())),
                 ("value".into(), value.into()),
             ];
-            any |= self.next_in_made(Node::Object(members).encode()?, rest, scope, out)?;
+            any |= self.next_in_computed(Node::Object(members).encode()?, rest, scope, out)?;
         }
         Ok(any)
     }
@@ -99,7 +99,7 @@ impl<'a> Run<'a> {
     ) -> Outcome<Value<'a>> {
         let Some(Json::String(text)) = value.json() else {
             let message = "jsonpath item method .datetime() can only be applied to a string";
-            return Err(scope.misfit("22031", || message.to_owned()));
+            return Err(scope.raise_or_suppress("22031", || message.to_owned()));
         };
         if let Some(template) = template {
             return match by_template(text, template) {
@@ -109,7 +109,7 @@ impl<'a> Run<'a> {
         }
         let read = iso(text).and_then(|(ty, written)| {
             let datum = decode_text(text, ty, &self.formatting).ok()?;
-            Some(Value::Time(Box::new(Moment { datum, ty, text: written })))
+            Some(Value::Time(Box::new(DateTimeItem { datum, ty, text: written })))
         });
         read.ok_or_else(|| {
             let error = SqlError::new("22031", format!("datetime format is not recognized: \"{text}\""));
@@ -118,11 +118,11 @@ impl<'a> Run<'a> {
     }
 
     /// Compares two datetime items. Returns `None` if they are not comparable, such as a date and a time of day.
-    pub(super) fn compare_times(&self, a: &Moment, b: &Moment) -> SqlResult<Option<Ordering>> {
+    pub(super) fn compare_times(&self, a: &DateTimeItem, b: &DateTimeItem) -> SqlResult<Option<Ordering>> {
         if a.ty.oid == b.ty.oid {
             return Ok(compare(&a.datum, &b.datum, a.ty));
         }
-        let is_time = |moment: &Moment| TIMES.contains(&moment.ty.oid);
+        let is_time = |moment: &DateTimeItem| TIMES.contains(&moment.ty.oid);
         if is_time(a) != is_time(b) {
             return Ok(None);
         }
@@ -136,7 +136,7 @@ impl<'a> Run<'a> {
             let error = SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message);
             return Err(error.hint("Use *_tz() function for time zone support."));
         }
-        let converted = |moment: &Moment| match moment.ty.oid == to.oid {
+        let converted = |moment: &DateTimeItem| match moment.ty.oid == to.oid {
             true => Ok(moment.datum.clone()),
             false => cast(&moment.datum, moment.ty, to, false, &self.formatting),
         };
@@ -157,18 +157,18 @@ fn double(json: Option<Json<'_>>, scope: Scope<'_, '_>) -> Outcome<Numeric> {
         ),
         _ => {
             let message = "jsonpath item method .double() can only be applied to a string or numeric value";
-            return Err(scope.misfit("22036", || message.to_owned()));
+            return Err(scope.raise_or_suppress("22036", || message.to_owned()));
         }
     };
     match decode_text(&text, SqlType::FLOAT8, &crate::Formatting::default()) {
         Ok(Datum::Float8(f)) if f.is_finite() => Ok(Numeric::from_f64(f)?),
-        _ => Err(scope.misfit("22036", || complaint.to_owned())),
+        _ => Err(scope.raise_or_suppress("22036", || complaint.to_owned())),
     }
 }
 
 /// Parses a datetime with a `to_timestamp` template. The fields in the template determine the result type.
-fn by_template(text: &str, template: &str) -> SqlResult<Moment> {
-    let parsed = read_date(text, template)?;
+fn by_template(text: &str, template: &str) -> SqlResult<DateTimeItem> {
+    let parsed = parse_date_with_template(text, template)?;
     // Double-quoted parts of the template are literal text, not fields.
     let fields: String = template.to_uppercase().split('"').step_by(2).collect();
     let has = |names: &[&str]| names.iter().any(|name| fields.contains(name));
@@ -196,21 +196,21 @@ fn by_template(text: &str, template: &str) -> SqlResult<Moment> {
     Ok(match (has_date, has_time || has_zone) {
         (true, false) => {
             let datum = Datum::Date(parsed.date);
-            Moment { text: shown(&datum, SqlType::DATE), datum, ty: SqlType::DATE }
+            DateTimeItem { text: shown(&datum, SqlType::DATE), datum, ty: SqlType::DATE }
         }
         (true, true) if has_zone => {
             let us = date_plus_time(parsed.date, parsed.time)? - i64::from(offset) * 1_000_000;
             let text = shown(&local, SqlType::TIMESTAMP) + &zone;
-            Moment { text, datum: Datum::TimestampTz(us), ty: SqlType::TIMESTAMPTZ }
+            DateTimeItem { text, datum: Datum::TimestampTz(us), ty: SqlType::TIMESTAMPTZ }
         }
         (true, true) => {
-            Moment { text: shown(&local, SqlType::TIMESTAMP), datum: local, ty: SqlType::TIMESTAMP }
+            DateTimeItem { text: shown(&local, SqlType::TIMESTAMP), datum: local, ty: SqlType::TIMESTAMP }
         }
         (false, _) if has_zone => {
             let datum = Datum::TimeTz(TimeTz { time: parsed.time, west: -offset });
-            Moment { text: shown(&time, SqlType::TIME) + &zone, datum, ty: SqlType::TIMETZ }
+            DateTimeItem { text: shown(&time, SqlType::TIME) + &zone, datum, ty: SqlType::TIMETZ }
         }
-        (false, _) => Moment { text: shown(&time, SqlType::TIME), datum: time, ty: SqlType::TIME },
+        (false, _) => DateTimeItem { text: shown(&time, SqlType::TIME), datum: time, ty: SqlType::TIME },
     })
 }
 

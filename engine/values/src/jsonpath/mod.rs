@@ -24,7 +24,7 @@ use std::sync::Arc;
 use crate::regular::Regex;
 use crate::{Comparison, Jsonb};
 
-pub(crate) use eval::{Run, Wanted};
+pub(crate) use eval::{PathEvaluation, ResultMode};
 
 /// A parsed jsonpath value.
 #[derive(Debug, Clone, PartialEq)]

@@ -19,16 +19,16 @@ struct Place {
 
 impl JsonPath {
     /// Returns the index condition for the `@?` operator.
-    pub(crate) fn to_find(&self, class: InvertedClass) -> Search {
+    pub(crate) fn exists_index_condition(&self, class: InvertedClass) -> Search {
         found(class, &self.root, &Place::root())
     }
 
     /// Returns the index condition for the `@@` operator.
-    pub(crate) fn to_match(&self, class: InvertedClass) -> Search {
+    pub(crate) fn match_index_condition(&self, class: InvertedClass) -> Search {
         match self.root.is_condition() {
             true => holds(class, &self.root, &Place::root()),
             // A path that is not a predicate matches only if it finds the item `true`.
-            false => self.to_find(class),
+            false => self.exists_index_condition(class),
         }
     }
 }

@@ -1,26 +1,30 @@
 //! jsonpath predicates, which evaluate to true or false, or to unknown after a suppressed error.
 
 use super::Expr;
-use super::arithmetic::known;
-use super::eval::{Outcome, Run, Scope, Value};
+use super::arithmetic::suppressed_to_none;
+use super::eval::{Outcome, PathEvaluation, Scope, Value};
 use crate::Comparison;
 use crate::json::{Json, compare_numbers};
 
-impl<'a> Run<'a> {
+impl<'a> PathEvaluation<'a> {
     /// Evaluates a predicate. `None` means unknown.
-    pub(super) fn truth(&self, condition: &'a Expr, scope: Scope<'_, 'a>) -> Outcome<Option<bool>> {
+    pub(super) fn evaluate_predicate(
+        &self,
+        condition: &'a Expr,
+        scope: Scope<'_, 'a>,
+    ) -> Outcome<Option<bool>> {
         match condition {
             Expr::And(all) => self.joined(all, false, scope),
             Expr::Or(all) => self.joined(all, true, scope),
-            Expr::Not(of) => Ok(self.truth(of, scope)?.map(|is_so| !is_so)),
-            Expr::IsUnknown(of) => Ok(Some(self.truth(of, scope)?.is_none())),
-            Expr::Exists(of) => known(self.gives_any(of, scope.quiet())),
+            Expr::Not(of) => Ok(self.evaluate_predicate(of, scope)?.map(|is_so| !is_so)),
+            Expr::IsUnknown(of) => Ok(Some(self.evaluate_predicate(of, scope)?.is_none())),
+            Expr::Exists(of) => suppressed_to_none(self.yields_any(of, scope.quiet())),
             Expr::Compare(op, pair) => {
-                let rights = known(self.values(&pair.1, true, scope.quiet()));
+                let rights = suppressed_to_none(self.values(&pair.1, true, scope.quiet()));
                 self.any_of(&pair.0, rights, scope, |a, b| self.compare(*op, a, b))
             }
             Expr::StartsWith(pair) => {
-                let starts = known(self.values(&pair.1, false, scope.quiet()));
+                let starts = suppressed_to_none(self.values(&pair.1, false, scope.quiet()));
                 self.any_of(&pair.0, starts, scope, |text, start| {
                     Ok(match (text.json(), start.json()) {
                         (Some(Json::String(text)), Some(Json::String(start))) => {
@@ -48,7 +52,7 @@ impl<'a> Run<'a> {
     fn joined(&self, all: &'a [Expr], decisive: bool, scope: Scope<'_, 'a>) -> Outcome<Option<bool>> {
         let mut result = Some(!decisive);
         for part in all {
-            match self.truth(part, scope)? {
+            match self.evaluate_predicate(part, scope)? {
                 Some(is_so) if is_so == decisive => return Ok(Some(decisive)),
                 Some(_) => {}
                 None => result = None,
@@ -65,7 +69,9 @@ impl<'a> Run<'a> {
         scope: Scope<'_, 'a>,
         test: impl Fn(&Value<'a>, &Value<'a>) -> Outcome<Option<bool>>,
     ) -> Outcome<Option<bool>> {
-        let Some(lefts) = known(self.values(lefts, true, scope.quiet()))? else { return Ok(None) };
+        let Some(lefts) = suppressed_to_none(self.values(lefts, true, scope.quiet()))? else {
+            return Ok(None);
+        };
         let Some(rights) = rights? else { return Ok(None) };
         let (mut found, mut unknown) = (false, false);
         for left in &lefts {

@@ -3,7 +3,7 @@
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// Parses a macaddr literal.
-pub(crate) fn parse_six(text: &str) -> SqlResult<[u8; 6]> {
+pub(crate) fn parse_macaddr(text: &str) -> SqlResult<[u8; 6]> {
     let invalid = || SqlError::invalid_text("macaddr", text);
     let trimmed = text.trim();
     for separator in [':', '-'] {
@@ -51,23 +51,23 @@ fn grouped(text: &str, groups: &[(usize, &str)]) -> Option<Vec<u8>> {
 }
 
 /// Parses a macaddr8 literal. A 6-octet address is widened to 8 octets.
-pub(crate) fn parse_eight(text: &str) -> SqlResult<[u8; 8]> {
+pub(crate) fn parse_macaddr8(text: &str) -> SqlResult<[u8; 8]> {
     let invalid = || SqlError::invalid_text("macaddr8", text);
     let octets =
         grouped(text.trim(), &[(2, ":-."), (4, ":-."), (6, ":-."), (8, ":-.")]).ok_or_else(invalid)?;
     match <[u8; 6]>::try_from(octets.as_slice()) {
-        Ok(six) => Ok(to_eight(six)),
+        Ok(six) => Ok(macaddr_to_macaddr8(six)),
         Err(_) => octets.try_into().map_err(|_| invalid()),
     }
 }
 
 /// Converts a macaddr to a macaddr8 by inserting `FF:FE` in the middle.
-pub(crate) fn to_eight([a, b, c, d, e, f]: [u8; 6]) -> [u8; 8] {
+pub(crate) fn macaddr_to_macaddr8([a, b, c, d, e, f]: [u8; 6]) -> [u8; 8] {
     [a, b, c, 0xff, 0xfe, d, e, f]
 }
 
 /// Converts a macaddr8 back to a macaddr. Fails unless its middle octets are `FF:FE`.
-pub(crate) fn from_eight(address: [u8; 8]) -> SqlResult<[u8; 6]> {
+pub(crate) fn macaddr8_to_macaddr(address: [u8; 8]) -> SqlResult<[u8; 6]> {
     match address {
         [a, b, c, 0xff, 0xfe, d, e, f] => Ok([a, b, c, d, e, f]),
         _ => {
@@ -104,20 +104,21 @@ mod tests {
             "08002b010203",
             "8:0:2b:1:2:3",
         ] {
-            assert_eq!(parse_six(text).unwrap(), six, "{text}");
+            assert_eq!(parse_macaddr(text).unwrap(), six, "{text}");
         }
         for text in ["08:00:2b:01:02", "08:00:2b:01:02:0g", "08:00:2b:01:02:103", "08002b01020", ""] {
-            assert!(parse_six(text).is_err(), "{text}");
+            assert!(parse_macaddr(text).is_err(), "{text}");
         }
         let eight = [8, 0, 0x2b, 1, 2, 3, 4, 5];
         for text in
             ["08:00:2b:01:02:03:04:05", "08002b:0102030405", "0800.2b01.0203.0405", "08002b01:02030405"]
         {
-            assert_eq!(parse_eight(text).unwrap(), eight, "{text}");
+            assert_eq!(parse_macaddr8(text).unwrap(), eight, "{text}");
         }
-        assert_eq!(from_eight(parse_eight("08:00:2b:01:02:03").unwrap()).unwrap(), six);
+        assert_eq!(macaddr8_to_macaddr(parse_macaddr8("08:00:2b:01:02:03").unwrap()).unwrap(), six);
         assert!(
-            parse_eight("08:00:2b:01:02:03:04").is_err() && parse_eight("08:00-2b:01:02:03:04:05").is_err()
+            parse_macaddr8("08:00:2b:01:02:03:04").is_err()
+                && parse_macaddr8("08:00-2b:01:02:03:04:05").is_err()
         );
     }
 }

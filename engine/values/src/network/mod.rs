@@ -7,7 +7,9 @@ use std::cmp::Ordering;
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-pub(crate) use mac::{from_eight, parse_eight, parse_six, to_eight, write as write_mac};
+pub(crate) use mac::{
+    macaddr_to_macaddr8, macaddr8_to_macaddr, parse_macaddr, parse_macaddr8, write as write_mac,
+};
 pub(crate) use text::{abbreviated, parse_cidr, parse_inet, write};
 
 /// An IP address with its netmask length. For cidr, all host bits are zero.
@@ -39,7 +41,7 @@ impl Inet {
     }
 
     /// Creates an address from 4 or 16 bytes. Returns `None` if the length or the netmask length is invalid.
-    pub(crate) fn of(bytes: &[u8], bits: u8) -> Option<Inet> {
+    pub(crate) fn from_bytes(bytes: &[u8], bits: u8) -> Option<Inet> {
         match bytes.len() {
             4 if bits <= 32 => Some(Inet::v4(bytes.try_into().ok()?, bits)),
             16 if bits <= 128 => Some(Inet::v6(bytes.try_into().ok()?, bits)),
@@ -140,7 +142,12 @@ impl Inet {
     }
 
     /// Implements `a & b` and `a | b`. `word` names the operator in the error message.
-    pub(crate) fn joined(self, other: Inet, word: &str, join: fn(u128, u128) -> u128) -> SqlResult<Inet> {
+    pub(crate) fn bitwise_combine(
+        self,
+        other: Inet,
+        word: &str,
+        join: fn(u128, u128) -> u128,
+    ) -> SqlResult<Inet> {
         if self.is_v6 != other.is_v6 {
             return Err(invalid(format!("cannot {word} inet values of different sizes")));
         }

@@ -30,7 +30,7 @@ fn read(text: &str, is_cidr: bool) -> Option<Inet> {
     };
     if address.contains(':') {
         let address: std::net::Ipv6Addr = address.parse().ok()?;
-        return Inet::of(&address.octets(), bits.unwrap_or(128));
+        return Inet::from_bytes(&address.octets(), bits.unwrap_or(128));
     }
     let octets = match address.strip_prefix("0x").or(address.strip_prefix("0X")) {
         Some(digits) if is_cidr => hex_octets(digits)?,
@@ -42,7 +42,7 @@ fn read(text: &str, is_cidr: bool) -> Option<Inet> {
     let mut bytes = [0; 4];
     bytes[..octets.len()].copy_from_slice(&octets);
     let bits = bits.unwrap_or(if is_cidr { implied_bits(&octets) } else { 32 });
-    Inet::of(&bytes, bits)
+    Inet::from_bytes(&bytes, bits)
 }
 
 fn octet(text: &str) -> Option<u8> {

@@ -4,7 +4,7 @@ use super::Node;
 
 /// The date/time field that a template pattern denotes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Part {
+pub(super) enum DateTimeField {
     /// The era indicator AD or BC, with or without periods.
     Era {
         dots: bool,
@@ -69,107 +69,134 @@ pub(super) enum Case {
 /// A template pattern with its modifiers.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Field {
-    pub(super) part: Part,
+    pub(super) part: DateTimeField,
     /// The pattern as it is spelled in the template.
     pub(super) name: String,
     pub(super) case: Case,
     /// The `FM` (fill mode) prefix, which suppresses padding spaces and leading zeros.
-    pub(super) unfilled: bool,
+    pub(super) fill_mode: bool,
     /// The `TM` (translation mode) prefix. The session language is always English.
-    pub(super) local: bool,
+    pub(super) translation_mode: bool,
     /// The ordinal suffix: `Some(true)` for `TH`, `Some(false)` for `th`.
     pub(super) ordinal: Option<bool>,
 }
 
 /// The template patterns. Each name precedes its own prefixes, so that the longest match wins.
-const NAMES: &[(&str, Part)] = &[
-    ("A.D.", Part::Era { dots: true }),
-    ("B.C.", Part::Era { dots: true }),
-    ("AD", Part::Era { dots: false }),
-    ("BC", Part::Era { dots: false }),
-    ("A.M.", Part::Meridiem { dots: true }),
-    ("P.M.", Part::Meridiem { dots: true }),
-    ("AM", Part::Meridiem { dots: false }),
-    ("PM", Part::Meridiem { dots: false }),
-    ("CC", Part::Century),
-    ("DAY", Part::DayName),
-    ("DDD", Part::DayOfYear),
-    ("DD", Part::Day),
-    ("DY", Part::DayShort),
-    ("D", Part::DayOfWeek),
-    ("FF1", Part::Fraction { digits: 1 }),
-    ("FF2", Part::Fraction { digits: 2 }),
-    ("FF3", Part::Fraction { digits: 3 }),
-    ("FF4", Part::Fraction { digits: 4 }),
-    ("FF5", Part::Fraction { digits: 5 }),
-    ("FF6", Part::Fraction { digits: 6 }),
-    ("FX", Part::Fixed),
-    ("HH24", Part::Hour24),
-    ("HH12", Part::Hour12),
-    ("HH", Part::Hour12),
-    ("IDDD", Part::IsoDayOfYear),
-    ("ID", Part::IsoDayOfWeek),
-    ("IW", Part::IsoWeek),
-    ("IYYY", Part::IsoYear { digits: 4 }),
-    ("IYY", Part::IsoYear { digits: 3 }),
-    ("IY", Part::IsoYear { digits: 2 }),
-    ("I", Part::IsoYear { digits: 1 }),
-    ("J", Part::Julian),
-    ("MI", Part::Minute),
-    ("MM", Part::Month),
-    ("MONTH", Part::MonthName),
-    ("MON", Part::MonthShort),
-    ("MS", Part::Milliseconds),
-    ("OF", Part::Offset),
-    ("Q", Part::Quarter),
-    ("RM", Part::MonthRoman),
-    ("SSSSS", Part::SecondOfDay),
-    ("SSSS", Part::SecondOfDay),
-    ("SS", Part::Second),
-    ("TZH", Part::ZoneHour),
-    ("TZM", Part::ZoneMinute),
-    ("TZ", Part::Zone),
-    ("US", Part::Microseconds),
-    ("WW", Part::Week),
-    ("W", Part::WeekOfMonth),
-    ("Y,YYY", Part::YearWithComma),
-    ("YYYY", Part::Year { digits: 4 }),
-    ("YYY", Part::Year { digits: 3 }),
-    ("YY", Part::Year { digits: 2 }),
-    ("Y", Part::Year { digits: 1 }),
+const NAMES: &[(&str, DateTimeField)] = &[
+    ("A.D.", DateTimeField::Era { dots: true }),
+    ("B.C.", DateTimeField::Era { dots: true }),
+    ("AD", DateTimeField::Era { dots: false }),
+    ("BC", DateTimeField::Era { dots: false }),
+    ("A.M.", DateTimeField::Meridiem { dots: true }),
+    ("P.M.", DateTimeField::Meridiem { dots: true }),
+    ("AM", DateTimeField::Meridiem { dots: false }),
+    ("PM", DateTimeField::Meridiem { dots: false }),
+    ("CC", DateTimeField::Century),
+    ("DAY", DateTimeField::DayName),
+    ("DDD", DateTimeField::DayOfYear),
+    ("DD", DateTimeField::Day),
+    ("DY", DateTimeField::DayShort),
+    ("D", DateTimeField::DayOfWeek),
+    ("FF1", DateTimeField::Fraction { digits: 1 }),
+    ("FF2", DateTimeField::Fraction { digits: 2 }),
+    ("FF3", DateTimeField::Fraction { digits: 3 }),
+    ("FF4", DateTimeField::Fraction { digits: 4 }),
+    ("FF5", DateTimeField::Fraction { digits: 5 }),
+    ("FF6", DateTimeField::Fraction { digits: 6 }),
+    ("FX", DateTimeField::Fixed),
+    ("HH24", DateTimeField::Hour24),
+    ("HH12", DateTimeField::Hour12),
+    ("HH", DateTimeField::Hour12),
+    ("IDDD", DateTimeField::IsoDayOfYear),
+    ("ID", DateTimeField::IsoDayOfWeek),
+    ("IW", DateTimeField::IsoWeek),
+    ("IYYY", DateTimeField::IsoYear { digits: 4 }),
+    ("IYY", DateTimeField::IsoYear { digits: 3 }),
+    ("IY", DateTimeField::IsoYear { digits: 2 }),
+    ("I", DateTimeField::IsoYear { digits: 1 }),
+    ("J", DateTimeField::Julian),
+    ("MI", DateTimeField::Minute),
+    ("MM", DateTimeField::Month),
+    ("MONTH", DateTimeField::MonthName),
+    ("MON", DateTimeField::MonthShort),
+    ("MS", DateTimeField::Milliseconds),
+    ("OF", DateTimeField::Offset),
+    ("Q", DateTimeField::Quarter),
+    ("RM", DateTimeField::MonthRoman),
+    ("SSSSS", DateTimeField::SecondOfDay),
+    ("SSSS", DateTimeField::SecondOfDay),
+    ("SS", DateTimeField::Second),
+    ("TZH", DateTimeField::ZoneHour),
+    ("TZM", DateTimeField::ZoneMinute),
+    ("TZ", DateTimeField::Zone),
+    ("US", DateTimeField::Microseconds),
+    ("WW", DateTimeField::Week),
+    ("W", DateTimeField::WeekOfMonth),
+    ("Y,YYY", DateTimeField::YearWithComma),
+    ("YYYY", DateTimeField::Year { digits: 4 }),
+    ("YYY", DateTimeField::Year { digits: 3 }),
+    ("YY", DateTimeField::Year { digits: 2 }),
+    ("Y", DateTimeField::Year { digits: 1 }),
 ];
 
-impl Part {
+impl DateTimeField {
     /// Whether the field is a day or month name, which may be capitalized as in `Monday`.
     fn is_name(self) -> bool {
-        matches!(self, Part::DayName | Part::DayShort | Part::MonthName | Part::MonthShort)
+        matches!(
+            self,
+            DateTimeField::DayName
+                | DateTimeField::DayShort
+                | DateTimeField::MonthName
+                | DateTimeField::MonthShort
+        )
     }
 
     /// Whether the field's input starts with a digit.
     pub(super) fn is_number(self) -> bool {
         let words = matches!(
             self,
-            Part::Era { .. } | Part::Meridiem { .. } | Part::MonthRoman | Part::Fixed | Part::Offset
+            DateTimeField::Era { .. }
+                | DateTimeField::Meridiem { .. }
+                | DateTimeField::MonthRoman
+                | DateTimeField::Fixed
+                | DateTimeField::Offset
         );
-        !words && !self.is_name() && !matches!(self, Part::Zone | Part::ZoneHour)
+        !words && !self.is_name() && !matches!(self, DateTimeField::Zone | DateTimeField::ZoneHour)
     }
 
     /// Whether the field belongs to the ISO 8601 week-numbering calendar.
     pub(super) fn is_iso(self) -> bool {
-        matches!(self, Part::IsoYear { .. } | Part::IsoWeek | Part::IsoDayOfYear | Part::IsoDayOfWeek)
+        matches!(
+            self,
+            DateTimeField::IsoYear { .. }
+                | DateTimeField::IsoWeek
+                | DateTimeField::IsoDayOfYear
+                | DateTimeField::IsoDayOfWeek
+        )
     }
 
     /// Whether the field belongs to the Gregorian calendar, and so cannot be mixed with ISO week fields.
     pub(super) fn is_gregorian(self) -> bool {
-        let year = matches!(self, Part::Year { .. } | Part::YearWithComma | Part::Century);
-        let month = matches!(self, Part::Month | Part::MonthName | Part::MonthShort | Part::MonthRoman);
-        let week = matches!(self, Part::Week | Part::WeekOfMonth);
-        year || month || week || matches!(self, Part::Day | Part::DayOfYear | Part::DayOfWeek)
+        let year = matches!(
+            self,
+            DateTimeField::Year { .. } | DateTimeField::YearWithComma | DateTimeField::Century
+        );
+        let month = matches!(
+            self,
+            DateTimeField::Month
+                | DateTimeField::MonthName
+                | DateTimeField::MonthShort
+                | DateTimeField::MonthRoman
+        );
+        let week = matches!(self, DateTimeField::Week | DateTimeField::WeekOfMonth);
+        year || month
+            || week
+            || matches!(self, DateTimeField::Day | DateTimeField::DayOfYear | DateTimeField::DayOfWeek)
     }
 }
 
 /// Returns the capitalization with which `text` starts with the pattern `name`, or `None` if it does not.
-fn case_of(text: &str, name: &str, part: Part) -> Option<Case> {
+fn case_of(text: &str, name: &str, part: DateTimeField) -> Option<Case> {
     let head = text.get(..name.len()).filter(|head| head.eq_ignore_ascii_case(name))?;
     if head == name {
         return Some(Case::Upper);
@@ -186,8 +213,9 @@ fn keyword(text: &str) -> Option<(Field, usize)> {
     let (unfilled, local) = (has(text, "FM", "fm"), has(text, "TM", "tm"));
     let start = if unfilled || local { 2 } else { 0 };
     let text = &text[start..];
-    let named =
-        |(name, part): &(&str, Part)| case_of(text, name, *part).map(|case| (name.len(), *part, case));
+    let named = |(name, part): &(&str, DateTimeField)| {
+        case_of(text, name, *part).map(|case| (name.len(), *part, case))
+    };
     let (len, part, case) = NAMES.iter().find_map(named)?;
     let behind = &text[len..];
     let ordinal = match has(behind, "TH", "th") {
@@ -195,7 +223,14 @@ fn keyword(text: &str) -> Option<(Field, usize)> {
         false => None,
     };
     let suffix = if ordinal.is_some() || has(behind, "SP", "SP") { 2 } else { 0 };
-    let field = Field { part, name: text[..len].to_owned(), case, unfilled, local, ordinal };
+    let field = Field {
+        part,
+        name: text[..len].to_owned(),
+        case,
+        fill_mode: unfilled,
+        translation_mode: local,
+        ordinal,
+    };
     Some((field, start + len + suffix))
 }
 

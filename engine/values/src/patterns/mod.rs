@@ -17,10 +17,10 @@ mod tests;
 mod write_date;
 mod write_number;
 
-pub(crate) use read_date::read_date;
+pub(crate) use read_date::parse_date_with_template;
 pub(crate) use read_number::read_number;
-pub(crate) use write_date::{Moment, write_date};
-pub(crate) use write_number::{Figure, write_number};
+pub(crate) use write_date::{BrokenDownTime, write_date};
+pub(crate) use write_number::{NumberToFormat, write_number};
 
 /// An element of a format template.
 #[derive(Debug, Clone, PartialEq)]

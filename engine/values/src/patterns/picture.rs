@@ -32,7 +32,7 @@ pub(super) enum Key {
     Shift,
     Exponent,
     /// `FM`: fill mode, which suppresses padding spaces and zeros.
-    Unfilled,
+    FillMode,
     Blank,
     /// A pattern that is accepted but has no effect.
     Ignored,
@@ -47,7 +47,7 @@ const NAMES: &[(&str, Key)] = &[
     ("C", Key::Ignored),
     ("D", Key::Point),
     ("EEEE", Key::Exponent),
-    ("FM", Key::Unfilled),
+    ("FM", Key::FillMode),
     ("G", Key::Comma),
     ("L", Key::Currency),
     ("MI", Key::Minus),
@@ -83,7 +83,7 @@ pub(super) enum SignPlace {
 
 /// A parsed numeric template with its derived properties, like PostgreSQL's `NUMDesc`.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Picture {
+pub(super) struct NumberTemplate {
     pub(super) nodes: Vec<Node<Key>>,
     /// The number of digit positions before the decimal point.
     pub(super) whole: usize,
@@ -97,7 +97,7 @@ pub(super) struct Picture {
     pub(super) last_zero: usize,
     pub(super) has_point: bool,
     pub(super) shift: bool,
-    pub(super) unfilled: bool,
+    pub(super) fill_mode: bool,
     pub(super) brackets: bool,
     pub(super) minus: bool,
     pub(super) plus: bool,
@@ -113,9 +113,10 @@ fn refuse(message: &str) -> SqlResult<()> {
     Err(SqlError::new(sqlstate::SYNTAX_ERROR, message))
 }
 
-impl Picture {
-    pub(super) fn read(pattern: &str) -> SqlResult<Picture> {
-        let mut picture = Picture { nodes: super::read(pattern, keyword), ..Picture::default() };
+impl NumberTemplate {
+    pub(super) fn read(pattern: &str) -> SqlResult<NumberTemplate> {
+        let mut picture =
+            NumberTemplate { nodes: super::read(pattern, keyword), ..NumberTemplate::default() };
         for node in picture.nodes.clone() {
             if let Node::Field(key) = node {
                 picture.note(key)?;
@@ -151,7 +152,7 @@ impl Picture {
             }
             Key::Point => self.has_point = true,
             Key::Shift => self.shift = true,
-            Key::Unfilled => self.unfilled = true,
+            Key::FillMode => self.fill_mode = true,
             Key::Blank => self.blank = self.whole == 0 && self.decimals == 0,
             Key::Sign => {
                 if self.sign.is_some() {
@@ -183,7 +184,7 @@ impl Picture {
                 if self.exponent {
                     return refuse("cannot use \"EEEE\" twice");
                 }
-                let others = [self.blank, self.unfilled, self.sign.is_some(), self.brackets, self.minus];
+                let others = [self.blank, self.fill_mode, self.sign.is_some(), self.brackets, self.minus];
                 if others.contains(&true) || self.plus || self.roman || self.shift {
                     let detail = "\"EEEE\" may only be used together with digit and decimal point patterns.";
                     let message = "\"EEEE\" is incompatible with other formats";

@@ -1,7 +1,7 @@
 //! to_date() and to_timestamp(): parsing text with a format template.
 
 use super::Node;
-use super::fields::{Field, Part, read};
+use super::fields::{DateTimeField, Field, read};
 use super::write_date::ROMAN_MONTHS;
 use crate::datetime::output::{DAYS, MONTHS};
 use crate::datetime::round_to_precision;
@@ -112,7 +112,7 @@ impl Reader<'_> {
             if digits == 0 { 0 } else { sign + digits }
         };
         let name = &field.name;
-        let used = if field.unfilled || open_end {
+        let used = if field.fill_mode || open_end {
             digits_of(bare)
         } else {
             let limit = bare.char_indices().nth(len).map_or(bare.len(), |(at, _)| at);
@@ -185,7 +185,7 @@ fn full_year(year: i64) -> i64 {
 }
 
 /// Parses a date and time with a format template.
-pub(crate) fn read_date(text: &str, pattern: &str) -> SqlResult<Parsed> {
+pub(crate) fn parse_date_with_template(text: &str, pattern: &str) -> SqlResult<Parsed> {
     let nodes = read(pattern);
     let mut reader = Reader { text, rest: text, skipped: 0, fixed: false };
     let mut values = Values::default();
@@ -194,7 +194,7 @@ pub(crate) fn read_date(text: &str, pattern: &str) -> SqlResult<Parsed> {
             break;
         }
         let is_field = matches!(node, Node::Field(_));
-        let is_fx = matches!(node, Node::Field(field) if field.part == Part::Fixed);
+        let is_fx = matches!(node, Node::Field(field) if field.part == DateTimeField::Fixed);
         if !reader.fixed && !is_fx && (is_field || n == 0) {
             reader.skip_blanks();
         }
@@ -240,43 +240,43 @@ impl Values {
         }
         let mut number = |len: usize| from.number(field, len, open_end);
         match part {
-            Part::Fixed => from.fixed = true,
-            Part::Hour12 => {
+            DateTimeField::Fixed => from.fixed = true,
+            DateTimeField::Hour12 => {
                 let hour = number(2)?.0;
                 self.twelve_hours = true;
                 set(&mut self.hour, hour, field)?;
             }
-            Part::Hour24 => set(&mut self.hour, number(2)?.0, field)?,
-            Part::Minute => set(&mut self.minute, number(2)?.0, field)?,
-            Part::Second => set(&mut self.second, number(2)?.0, field)?,
-            Part::SecondOfDay => set(&mut self.second_of_day, number(field.name.len())?.0, field)?,
-            Part::Milliseconds => {
+            DateTimeField::Hour24 => set(&mut self.hour, number(2)?.0, field)?,
+            DateTimeField::Minute => set(&mut self.minute, number(2)?.0, field)?,
+            DateTimeField::Second => set(&mut self.second, number(2)?.0, field)?,
+            DateTimeField::SecondOfDay => set(&mut self.second_of_day, number(field.name.len())?.0, field)?,
+            DateTimeField::Milliseconds => {
                 // Treat the digits as a fraction: 25 means .25 seconds, not 25 milliseconds.
                 let (value, len) = number(3)?;
                 set(&mut self.millis, value * 10i64.pow(3u32.saturating_sub(len as u32)), field)?;
             }
-            Part::Microseconds | Part::Fraction { .. } => {
-                let digits = if let Part::Fraction { digits } = part { digits.into() } else { 6 };
+            DateTimeField::Microseconds | DateTimeField::Fraction { .. } => {
+                let digits = if let DateTimeField::Fraction { digits } = part { digits.into() } else { 6 };
                 let (value, len) = number(digits)?;
                 self.precision = digits as u32;
                 set(&mut self.micros, value * 10i64.pow(6u32.saturating_sub(len as u32)), field)?;
             }
-            Part::Meridiem { dots } => {
+            DateTimeField::Meridiem { dots } => {
                 let words = if dots { ["a.m.", "p.m."] } else { ["am", "pm"] };
                 let afternoon = from.word(field, &words)?;
                 self.twelve_hours = true;
                 set(&mut self.afternoon, afternoon, field)?;
             }
-            Part::Era { dots } => {
+            DateTimeField::Era { dots } => {
                 let words = if dots { ["a.d.", "b.c."] } else { ["ad", "bc"] };
                 let before = from.word(field, &words)?;
                 set(&mut self.before_christ, before, field)?;
             }
-            Part::Zone | Part::Offset => {
+            DateTimeField::Zone | DateTimeField::Offset => {
                 let message = format!("formatting field \"{}\" is only supported in to_char", field.name);
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
-            Part::ZoneHour => {
+            DateTimeField::ZoneHour => {
                 // The minus sign may already have been consumed as a separator.
                 let read = &from.text[..from.text.len() - from.rest.len()];
                 self.zone_sign = if from.rest.starts_with('-') || (from.skipped > 0 && read.ends_with('-')) {
@@ -290,16 +290,16 @@ impl Values {
                 let hours = from.number(field, 2, open_end)?.0;
                 set(&mut self.zone_hour, hours, field)?;
             }
-            Part::ZoneMinute => {
+            DateTimeField::ZoneMinute => {
                 self.zone_sign = if self.zone_sign == 0 { 1 } else { self.zone_sign };
                 set(&mut self.zone_minute, number(2)?.0, field)?;
             }
-            Part::MonthName => set(&mut self.month, from.word(field, &MONTHS)? + 1, field)?,
-            Part::MonthShort => {
+            DateTimeField::MonthName => set(&mut self.month, from.word(field, &MONTHS)? + 1, field)?,
+            DateTimeField::MonthShort => {
                 let months = MONTHS.map(|name| &name[..3]);
                 set(&mut self.month, from.word(field, &months)? + 1, field)?;
             }
-            Part::MonthRoman => {
+            DateTimeField::MonthRoman => {
                 // Try longer numerals first, because shorter ones are their prefixes.
                 let mut by_length = ROMAN_MONTHS;
                 by_length.sort_by_key(|month| std::cmp::Reverse(month.len()));
@@ -307,26 +307,28 @@ impl Values {
                 let month = ROMAN_MONTHS.iter().position(|month| *month == found).unwrap_or(0);
                 set(&mut self.month, month as i64 + 1, field)?;
             }
-            Part::Month => set(&mut self.month, number(2)?.0, field)?,
-            Part::DayName => set(&mut self.weekday, from.word(field, &DAYS)? + 1, field)?,
-            Part::DayShort => {
+            DateTimeField::Month => set(&mut self.month, number(2)?.0, field)?,
+            DateTimeField::DayName => set(&mut self.weekday, from.word(field, &DAYS)? + 1, field)?,
+            DateTimeField::DayShort => {
                 let days = DAYS.map(|name| &name[..3]);
                 set(&mut self.weekday, from.word(field, &days)? + 1, field)?;
             }
-            Part::Day => set(&mut self.day, number(2)?.0, field)?,
-            Part::DayOfYear | Part::IsoDayOfYear => set(&mut self.day_of_year, number(3)?.0, field)?,
-            Part::DayOfWeek => set(&mut self.weekday, number(1)?.0, field)?,
-            Part::IsoDayOfWeek => set(&mut self.weekday, number(1)?.0 % 7 + 1, field)?,
-            Part::Week => set(&mut self.week, number(2)?.0, field)?,
-            Part::IsoWeek => set(&mut self.iso_week, number(2)?.0, field)?,
-            Part::WeekOfMonth => set(&mut self.week_of_month, number(1)?.0, field)?,
+            DateTimeField::Day => set(&mut self.day, number(2)?.0, field)?,
+            DateTimeField::DayOfYear | DateTimeField::IsoDayOfYear => {
+                set(&mut self.day_of_year, number(3)?.0, field)?
+            }
+            DateTimeField::DayOfWeek => set(&mut self.weekday, number(1)?.0, field)?,
+            DateTimeField::IsoDayOfWeek => set(&mut self.weekday, number(1)?.0 % 7 + 1, field)?,
+            DateTimeField::Week => set(&mut self.week, number(2)?.0, field)?,
+            DateTimeField::IsoWeek => set(&mut self.iso_week, number(2)?.0, field)?,
+            DateTimeField::WeekOfMonth => set(&mut self.week_of_month, number(1)?.0, field)?,
             // The quarter is ignored, because the other fields determine the date.
-            Part::Quarter => {
+            DateTimeField::Quarter => {
                 number(1)?;
             }
-            Part::Century => set(&mut self.century, number(2)?.0, field)?,
-            Part::Julian => set(&mut self.julian, number(1)?.0, field)?,
-            Part::YearWithComma => {
+            DateTimeField::Century => set(&mut self.century, number(2)?.0, field)?,
+            DateTimeField::Julian => set(&mut self.julian, number(1)?.0, field)?,
+            DateTimeField::YearWithComma => {
                 let (thousands, behind) = from.rest.split_once(',').unwrap_or((from.rest, ""));
                 let len = behind.bytes().take(3).take_while(u8::is_ascii_digit).count();
                 let year = thousands.trim().parse::<i64>().ok().zip(behind[..len].parse::<i64>().ok());
@@ -336,7 +338,7 @@ impl Values {
                 self.year_digits = 4;
                 set(&mut self.year, thousands * 1000 + rest, field)?;
             }
-            Part::Year { digits } | Part::IsoYear { digits } => {
+            DateTimeField::Year { digits } | DateTimeField::IsoYear { digits } => {
                 let (year, len) = number(digits.into())?;
                 self.year_digits = digits;
                 set(&mut self.year, if digits < 4 && len < 4 { full_year(year) } else { year }, field)?;

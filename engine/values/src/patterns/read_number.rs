@@ -1,15 +1,15 @@
 //! to_number(): parsing text with a numeric format template.
 
 use super::Node;
-use super::picture::{Key, Picture};
+use super::picture::{Key, NumberTemplate};
 use crate::{Numeric, SqlError, SqlResult, sqlstate};
 
 /// The sign characters, each with whether it means negative.
-const BOTH: &[(char, bool)] = &[('-', true), ('+', false)];
+const SIGNS: &[(char, bool)] = &[('-', true), ('+', false)];
 
 /// The parser state for to_number().
 struct Reader<'t> {
-    picture: &'t Picture,
+    picture: &'t NumberTemplate,
     rest: &'t str,
     negative: Option<bool>,
     digits: String,
@@ -20,7 +20,7 @@ struct Reader<'t> {
 
 /// Parses a number with a format template.
 pub(crate) fn read_number(text: &str, pattern: &str) -> SqlResult<Numeric> {
-    let picture = Picture::read(pattern)?;
+    let picture = NumberTemplate::read(pattern)?;
     for (there, name) in [(picture.exponent, "EEEE"), (picture.roman, "RN")] {
         if there {
             let message = format!("\"{name}\" not supported for input");
@@ -84,16 +84,16 @@ impl Reader<'_> {
     fn field(&mut self, key: Key) {
         match key {
             Key::Nine | Key::Zero | Key::Point => self.digit(key),
-            Key::Comma if !self.picture.unfilled && self.rest.starts_with(',') => {
+            Key::Comma if !self.picture.fill_mode && self.rest.starts_with(',') => {
                 self.skip(1);
             }
             Key::Currency => self.skip_words(1),
             Key::Ordinal(_) if !self.picture.has_point && self.negative != Some(true) => {
                 self.skip_words(2);
             }
-            Key::Minus if self.sign(&BOTH[..1]) => {}
-            Key::Plus if self.sign(&BOTH[1..]) => {}
-            Key::PlusMinus if self.sign(BOTH) => {}
+            Key::Minus if self.sign(&SIGNS[..1]) => {}
+            Key::Plus if self.sign(&SIGNS[1..]) => {}
+            Key::PlusMinus if self.sign(SIGNS) => {}
             Key::Minus | Key::Plus | Key::PlusMinus => self.skip_words(1),
             _ => {}
         }
@@ -108,7 +108,7 @@ impl Reader<'_> {
         if self.negative.is_none() && key != Key::Point && self.whole + self.decimals == 0 {
             let has_bracket = picture.brackets && self.sign(&[('<', true)]);
             if !has_bracket {
-                self.sign(BOTH);
+                self.sign(SIGNS);
             }
         }
         let Some(c) = self.rest.chars().next() else { return };
@@ -131,7 +131,7 @@ impl Reader<'_> {
             return;
         }
         if picture.sign.is_some() && taken {
-            self.sign(BOTH);
+            self.sign(SIGNS);
         } else if (picture.plus || picture.minus) && matches!(c, '-' | '+') {
             self.negative = Some(c == '-');
         }

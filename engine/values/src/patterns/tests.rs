@@ -7,7 +7,7 @@ use crate::{Formatting, Interval, Numeric, sqlstate};
 #[test]
 fn dates_are_written_by_their_pattern() {
     let us = parse_timestamp("2024-03-07 15:04:05.678901", &Formatting::default()).unwrap();
-    let at = Moment::of_timestamp(us, None);
+    let at = BrokenDownTime::of_timestamp(us, None);
     for (pattern, expected) in [
         ("YYYY-MM-DD HH24:MI:SS.US", "2024-03-07 15:04:05.678901"),
         ("FMDay, FMDDth FMMonth YYYY", "Thursday, 7th March 2024"),
@@ -20,7 +20,7 @@ fn dates_are_written_by_their_pattern() {
     ] {
         assert_eq!(write_date(&at, pattern).unwrap(), expected, "{pattern}");
     }
-    let length = Moment::of_interval(Interval { months: 14, days: -3, micros: 14_706_000_000 });
+    let length = BrokenDownTime::of_interval(Interval { months: 14, days: -3, micros: 14_706_000_000 });
     assert_eq!(write_date(&length, "YYYY MM DD HH24 MI SS").unwrap(), "0001 02 -3 04 05 06");
     assert!(write_date(&length, "Day").is_err());
 }
@@ -51,12 +51,12 @@ fn numbers_are_written_by_their_pattern() {
         ("\"n\" 999 \"x\"", ["n  486 x", "n  -13 x", "n    0 x"]),
     ] {
         for (number, expected) in ["485.8", "-12.5", "0.1"].into_iter().zip(expected) {
-            let figure = Figure::Numeric(Numeric::parse(number).unwrap());
+            let figure = NumberToFormat::Numeric(Numeric::parse(number).unwrap());
             assert_eq!(write_number(&figure, pattern).unwrap(), expected, "{number} by {pattern}");
         }
     }
-    assert_eq!(write_number(&Figure::Float(1234.5, 15), "9,999.999").unwrap(), " 1,234.500");
-    assert!(write_number(&Figure::Integer(1), "9PR9").is_err());
+    assert_eq!(write_number(&NumberToFormat::Float(1234.5, 15), "9,999.999").unwrap(), " 1,234.500");
+    assert!(write_number(&NumberToFormat::Integer(1), "9PR9").is_err());
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn dates_are_read_by_their_pattern() {
         ("2018-11-02 12:34:56.025", "YYYY-MM-DD HH24:MI:SS.MS", "2018-11-02 12:34:56.025"),
         ("1,582nd VIII 21", "Y,YYYth FMRM DD", "1582-08-21 00:00:00"),
     ] {
-        let parsed = read_date(text, pattern).unwrap();
+        let parsed = parse_date_with_template(text, pattern).unwrap();
         let local = i64::from(parsed.date) * crate::USECS_PER_DAY + parsed.time;
         let utc = local - i64::from(parsed.offset.unwrap_or(0)) * 1_000_000;
         let wanted = parse_timestamp(expected, &Formatting::default()).unwrap();
@@ -125,6 +125,10 @@ fn dates_are_read_by_their_pattern() {
         ("2016-02-30", "YYYY-MM-DD", sqlstate::DATETIME_OVERFLOW),
         ("x", "TZ", sqlstate::FEATURE_NOT_SUPPORTED),
     ] {
-        assert_eq!(read_date(text, pattern).unwrap_err().sqlstate, code, "{text} by {pattern}");
+        assert_eq!(
+            parse_date_with_template(text, pattern).unwrap_err().sqlstate,
+            code,
+            "{text} by {pattern}"
+        );
     }
 }

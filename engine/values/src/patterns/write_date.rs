@@ -1,6 +1,6 @@
 //! to_char() for dates, times and intervals.
 
-use super::fields::{Case, Field, Part, read};
+use super::fields::{Case, DateTimeField, Field, read};
 use super::{Node, ordinal};
 use crate::datetime::iso_week;
 use crate::datetime::output::{DAYS, MONTHS};
@@ -12,7 +12,7 @@ pub(super) const ROMAN_MONTHS: [&str; 12] =
 
 /// A timestamp or an interval, broken down into fields for formatting.
 #[derive(Debug, Clone)]
-pub(crate) struct Moment {
+pub(crate) struct BrokenDownTime {
     /// The astronomical year, where 0 is 1 BC.
     year: i64,
     month: i64,
@@ -27,21 +27,21 @@ pub(crate) struct Moment {
     zone: Option<(i32, String)>,
 }
 
-impl Moment {
+impl BrokenDownTime {
     /// Breaks down a timestamp, or a timestamptz in the given zone.
-    pub(crate) fn of_timestamp(us: i64, zone: Option<&TimeZone>) -> Moment {
+    pub(crate) fn of_timestamp(us: i64, zone: Option<&TimeZone>) -> BrokenDownTime {
         let local = zone.map_or(us, |zone| zone.to_local(us));
         let date = local.div_euclid(USECS_PER_DAY) as i32;
         let (year, month, day) = date_parts(date);
-        let of_day = Moment::of_interval(Interval::of_micros(local.rem_euclid(USECS_PER_DAY)));
+        let of_day = BrokenDownTime::of_interval(Interval::of_micros(local.rem_euclid(USECS_PER_DAY)));
         let zone = zone.map(|zone| (zone.offset_at(us), zone.abbreviation_at(us)));
-        Moment { year, month: month.into(), day: day.into(), date: Some(date), zone, ..of_day }
+        BrokenDownTime { year, month: month.into(), day: day.into(), date: Some(date), zone, ..of_day }
     }
 
     /// Breaks down an interval.
-    pub(crate) fn of_interval(interval: Interval) -> Moment {
+    pub(crate) fn of_interval(interval: Interval) -> BrokenDownTime {
         let Interval { months, days, micros } = interval;
-        Moment {
+        BrokenDownTime {
             year: i64::from(months / 12),
             month: i64::from(months % 12),
             day: days.into(),
@@ -82,7 +82,7 @@ impl Moment {
 }
 
 /// The value of a template field, before padding and capitalization.
-enum Shown {
+enum FieldValue {
     /// A number, zero-padded to the given width, which includes any sign.
     Number(i64, usize),
     /// A word, padded with trailing spaces to the given width.
@@ -98,23 +98,23 @@ fn invalid_for_interval() -> SqlError {
 }
 
 /// Formats a number with two digits, plus a sign if it is negative.
-fn two(n: i64) -> Shown {
-    Shown::Number(n, if n < 0 { 3 } else { 2 })
+fn two(n: i64) -> FieldValue {
+    FieldValue::Number(n, if n < 0 { 3 } else { 2 })
 }
 
-fn year_of_digits(year: i64, digits: u8) -> Shown {
+fn year_of_digits(year: i64, digits: u8) -> FieldValue {
     match digits {
-        1 => Shown::Number(year % 10, 1),
-        _ => Shown::Number(year % 10i64.pow(digits.into()), usize::from(digits) + usize::from(year < 0)),
+        1 => FieldValue::Number(year % 10, 1),
+        _ => FieldValue::Number(year % 10i64.pow(digits.into()), usize::from(digits) + usize::from(year < 0)),
     }
 }
 
-fn shown(field: &Field, at: &Moment) -> SqlResult<Shown> {
+fn shown(field: &Field, at: &BrokenDownTime) -> SqlResult<FieldValue> {
     let date = || at.date.ok_or_else(invalid_for_interval);
     // A timestamp without a zone is formatted as if it were UTC.
     let offset = || date().map(|_| at.zone.as_ref().map_or(0, |(offset, _)| *offset));
     Ok(match field.part {
-        Part::Meridiem { dots } => Shown::Word(
+        DateTimeField::Meridiem { dots } => FieldValue::Word(
             match (at.hour.rem_euclid(24) >= 12, dots) {
                 (false, false) => "AM",
                 (false, true) => "A.M.",
@@ -123,7 +123,7 @@ fn shown(field: &Field, at: &Moment) -> SqlResult<Shown> {
             },
             0,
         ),
-        Part::Era { dots } => Shown::Word(
+        DateTimeField::Era { dots } => FieldValue::Word(
             match (date().map(|_| at.year <= 0)?, dots) {
                 (false, false) => "AD",
                 (false, true) => "A.D.",
@@ -132,101 +132,109 @@ fn shown(field: &Field, at: &Moment) -> SqlResult<Shown> {
             },
             0,
         ),
-        Part::Hour12 => {
+        DateTimeField::Hour12 => {
             let hour = at.hour % 12;
-            Shown::Number(if hour == 0 { 12 } else { hour }, if at.hour < 0 { 3 } else { 2 })
+            FieldValue::Number(if hour == 0 { 12 } else { hour }, if at.hour < 0 { 3 } else { 2 })
         }
-        Part::Hour24 => two(at.hour),
-        Part::Minute => two(at.minute),
-        Part::Second => two(at.second),
-        Part::SecondOfDay => Shown::Number((at.hour * 60 + at.minute) * 60 + at.second, 1),
-        Part::Milliseconds => Shown::Number(at.micros / 1000, 3),
-        Part::Microseconds => Shown::Number(at.micros, 6),
-        Part::Fraction { digits } => {
-            Shown::Number(at.micros / 10i64.pow(6 - u32::from(digits)), digits.into())
+        DateTimeField::Hour24 => two(at.hour),
+        DateTimeField::Minute => two(at.minute),
+        DateTimeField::Second => two(at.second),
+        DateTimeField::SecondOfDay => FieldValue::Number((at.hour * 60 + at.minute) * 60 + at.second, 1),
+        DateTimeField::Milliseconds => FieldValue::Number(at.micros / 1000, 3),
+        DateTimeField::Microseconds => FieldValue::Number(at.micros, 6),
+        DateTimeField::Fraction { digits } => {
+            FieldValue::Number(at.micros / 10i64.pow(6 - u32::from(digits)), digits.into())
         }
-        Part::Zone => Shown::Text(match &at.zone {
+        DateTimeField::Zone => FieldValue::Text(match &at.zone {
             Some((_, name)) if field.case == Case::Lower => name.to_lowercase(),
             Some((_, name)) => name.clone(),
             None => date().map(|_| String::new())?,
         }),
-        Part::ZoneHour => {
+        DateTimeField::ZoneHour => {
             let offset = offset()?;
             let sign = if offset < 0 { '-' } else { '+' };
-            Shown::Text(format!("{sign}{:02}", offset.abs() / 3600))
+            FieldValue::Text(format!("{sign}{:02}", offset.abs() / 3600))
         }
-        Part::ZoneMinute => Shown::Text(format!("{:02}", offset()?.abs() % 3600 / 60)),
-        Part::Offset => {
+        DateTimeField::ZoneMinute => FieldValue::Text(format!("{:02}", offset()?.abs() % 3600 / 60)),
+        DateTimeField::Offset => {
             let offset = offset()?;
             let sign = if offset < 0 { '-' } else { '+' };
-            let width = if field.unfilled { 0 } else { 2 };
+            let width = if field.fill_mode { 0 } else { 2 };
             let minutes = offset.abs() % 3600 / 60;
             let minutes = if minutes == 0 { String::new() } else { format!(":{minutes:02}") };
-            Shown::Text(format!("{sign}{:0width$}{minutes}", offset.abs() / 3600))
+            FieldValue::Text(format!("{sign}{:0width$}{minutes}", offset.abs() / 3600))
         }
-        Part::MonthName | Part::MonthShort => {
+        DateTimeField::MonthName | DateTimeField::MonthShort => {
             date()?;
             let name = MONTHS[(at.month - 1).clamp(0, 11) as usize];
-            if field.part == Part::MonthName { Shown::Word(name, 9) } else { Shown::Word(&name[..3], 0) }
+            if field.part == DateTimeField::MonthName {
+                FieldValue::Word(name, 9)
+            } else {
+                FieldValue::Word(&name[..3], 0)
+            }
         }
-        Part::DayName | Part::DayShort => {
+        DateTimeField::DayName | DateTimeField::DayShort => {
             date()?;
             let name = DAYS[at.weekday() as usize];
-            if field.part == Part::DayName { Shown::Word(name, 9) } else { Shown::Word(&name[..3], 0) }
+            if field.part == DateTimeField::DayName {
+                FieldValue::Word(name, 9)
+            } else {
+                FieldValue::Word(&name[..3], 0)
+            }
         }
-        Part::Month => two(at.month),
-        Part::MonthRoman => match (at.month, at.year) {
-            (0, 0) => Shown::Nothing,
+        DateTimeField::Month => two(at.month),
+        DateTimeField::MonthRoman => match (at.month, at.year) {
+            (0, 0) => FieldValue::Nothing,
             // Twelve months of an interval are stored as one year and zero months.
-            (0, year) => Shown::Word(ROMAN_MONTHS[if year < 0 { 0 } else { 11 }], 4),
+            (0, year) => FieldValue::Word(ROMAN_MONTHS[if year < 0 { 0 } else { 11 }], 4),
             // Negative months count back from the end of the year.
             (month, _) => {
-                Shown::Word(ROMAN_MONTHS[(month - month.signum().max(0)).rem_euclid(12) as usize], 4)
+                FieldValue::Word(ROMAN_MONTHS[(month - month.signum().max(0)).rem_euclid(12) as usize], 4)
             }
         },
-        Part::Quarter if at.month == 0 => Shown::Nothing,
-        Part::Quarter => Shown::Number((at.month - 1) / 3 + 1, 1),
-        Part::Day => Shown::Number(at.day, 2),
-        Part::DayOfYear => Shown::Number(at.day_of_year(), 3),
-        Part::IsoDayOfYear => {
+        DateTimeField::Quarter if at.month == 0 => FieldValue::Nothing,
+        DateTimeField::Quarter => FieldValue::Number((at.month - 1) / 3 + 1, 1),
+        DateTimeField::Day => FieldValue::Number(at.day, 2),
+        DateTimeField::DayOfYear => FieldValue::Number(at.day_of_year(), 3),
+        DateTimeField::IsoDayOfYear => {
             let (date, (year, _)) = (date()?, iso_week(date()?));
             let fourth = make_date(year, 1, 4).unwrap_or(date);
             let monday = fourth - (fourth + 5).rem_euclid(7);
-            Shown::Number(i64::from(date - monday) + 1, 3)
+            FieldValue::Number(i64::from(date - monday) + 1, 3)
         }
-        Part::DayOfWeek => {
+        DateTimeField::DayOfWeek => {
             date()?;
-            Shown::Number(at.weekday() + 1, 1)
+            FieldValue::Number(at.weekday() + 1, 1)
         }
-        Part::IsoDayOfWeek => {
+        DateTimeField::IsoDayOfWeek => {
             date()?;
-            Shown::Number((at.weekday() + 6) % 7 + 1, 1)
+            FieldValue::Number((at.weekday() + 6) % 7 + 1, 1)
         }
-        Part::Week => Shown::Number((at.day_of_year() - 1) / 7 + 1, 2),
-        Part::IsoWeek => Shown::Number(iso_week(date()?).1, 2),
-        Part::WeekOfMonth => Shown::Number((at.day - 1) / 7 + 1, 1),
-        Part::Century => two(at.century()),
-        Part::YearWithComma => {
+        DateTimeField::Week => FieldValue::Number((at.day_of_year() - 1) / 7 + 1, 2),
+        DateTimeField::IsoWeek => FieldValue::Number(iso_week(date()?).1, 2),
+        DateTimeField::WeekOfMonth => FieldValue::Number((at.day - 1) / 7 + 1, 1),
+        DateTimeField::Century => two(at.century()),
+        DateTimeField::YearWithComma => {
             let year = at.shown_year(at.year);
-            Shown::Text(format!("{},{:03}", year / 1000, year % 1000))
+            FieldValue::Text(format!("{},{:03}", year / 1000, year % 1000))
         }
-        Part::Year { digits: 4 } => {
+        DateTimeField::Year { digits: 4 } => {
             let year = at.shown_year(at.year);
-            Shown::Number(year, if year < 0 { 5 } else { 4 })
+            FieldValue::Number(year, if year < 0 { 5 } else { 4 })
         }
-        Part::Year { digits } => year_of_digits(at.shown_year(at.year), digits),
-        Part::IsoYear { digits: 4 } => Shown::Number(at.shown_year(iso_week(date()?).0), 4),
-        Part::IsoYear { digits } => year_of_digits(at.shown_year(iso_week(date()?).0), digits),
-        Part::Julian => match at.date {
-            Some(date) => Shown::Number(i64::from(date) + 2_451_545, 1),
+        DateTimeField::Year { digits } => year_of_digits(at.shown_year(at.year), digits),
+        DateTimeField::IsoYear { digits: 4 } => FieldValue::Number(at.shown_year(iso_week(date()?).0), 4),
+        DateTimeField::IsoYear { digits } => year_of_digits(at.shown_year(iso_week(date()?).0), digits),
+        DateTimeField::Julian => match at.date {
+            Some(date) => FieldValue::Number(i64::from(date) + 2_451_545, 1),
             None => return Err(invalid_for_interval()),
         },
-        Part::Fixed => Shown::Nothing,
+        DateTimeField::Fixed => FieldValue::Nothing,
     })
 }
 
 /// Formats a timestamp or an interval with a template.
-pub(crate) fn write_date(at: &Moment, pattern: &str) -> SqlResult<String> {
+pub(crate) fn write_date(at: &BrokenDownTime, pattern: &str) -> SqlResult<String> {
     let mut out = String::with_capacity(pattern.len() + 8);
     for node in read(pattern) {
         let field = match node {
@@ -236,22 +244,26 @@ pub(crate) fn write_date(at: &Moment, pattern: &str) -> SqlResult<String> {
                 continue;
             }
         };
-        let unfilled = field.unfilled || field.local;
+        let unfilled = field.fill_mode || field.translation_mode;
         match shown(&field, at)? {
-            Shown::Nothing => {}
-            Shown::Text(text) => out.push_str(&text),
-            Shown::Number(n, width) => {
+            FieldValue::Nothing => {}
+            FieldValue::Text(text) => out.push_str(&text),
+            FieldValue::Number(n, width) => {
                 // Fractional seconds keep their leading zeros, which are significant.
-                let keeps =
-                    matches!(field.part, Part::Milliseconds | Part::Microseconds | Part::Fraction { .. });
-                let width = if field.unfilled && !keeps { 0 } else { width };
+                let keeps = matches!(
+                    field.part,
+                    DateTimeField::Milliseconds
+                        | DateTimeField::Microseconds
+                        | DateTimeField::Fraction { .. }
+                );
+                let width = if field.fill_mode && !keeps { 0 } else { width };
                 let digits = format!("{n:0width$}");
                 out.push_str(&digits);
                 if let Some(upper) = field.ordinal {
                     out.push_str(ordinal(&digits, upper));
                 }
             }
-            Shown::Word(word, width) => {
+            FieldValue::Word(word, width) => {
                 let word = match field.case {
                     Case::Upper => word.to_uppercase(),
                     Case::Title => word.to_owned(),

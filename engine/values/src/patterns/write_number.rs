@@ -1,31 +1,31 @@
 //! to_char() for numbers.
 
-use super::picture::{Key, Picture, SignPlace};
+use super::picture::{Key, NumberTemplate, SignPlace};
 use super::{Node, ordinal};
 use crate::{Numeric, SqlResult};
 
 /// A numeric argument of to_char().
 #[derive(Debug, Clone)]
-pub(crate) enum Figure {
+pub(crate) enum NumberToFormat {
     Integer(i64),
     /// A float and its number of significant decimal digits.
     Float(f64, usize),
     Numeric(Numeric),
 }
 
-impl Figure {
+impl NumberToFormat {
     fn to_numeric(&self) -> SqlResult<Numeric> {
         match self {
-            Figure::Integer(n) => Ok(Numeric::from(*n)),
-            Figure::Float(f, _) => Numeric::from_f64(*f),
-            Figure::Numeric(n) => Ok(n.clone()),
+            NumberToFormat::Integer(n) => Ok(Numeric::from(*n)),
+            NumberToFormat::Float(f, _) => Numeric::from_f64(*f),
+            NumberToFormat::Numeric(n) => Ok(n.clone()),
         }
     }
 
     /// Returns the value times 10^shift in decimal notation, with `decimals` fractional digits. For a float, `decimals` is reduced
     /// to the available precision.
     fn digits(&self, shift: usize, decimals: &mut usize) -> SqlResult<String> {
-        if let Figure::Float(f, precision) = self
+        if let NumberToFormat::Float(f, precision) = self
             && f.is_finite()
         {
             let value = f * 10f64.powi(shift as i32);
@@ -43,9 +43,9 @@ impl Figure {
     /// Formats in scientific notation, such as `-1.23e+05`, with a space in place of a leading plus sign.
     fn scientific(&self, whole: usize, decimals: usize) -> SqlResult<String> {
         let finite = match self {
-            Figure::Float(f, _) => f.is_finite(),
-            Figure::Numeric(n) => !n.is_nan() && !n.is_infinite(),
-            Figure::Integer(_) => true,
+            NumberToFormat::Float(f, _) => f.is_finite(),
+            NumberToFormat::Numeric(n) => !n.is_nan() && !n.is_infinite(),
+            NumberToFormat::Integer(_) => true,
         };
         if !finite {
             let mut hashes = vec![b'#'; whole + decimals + 6];
@@ -56,9 +56,9 @@ impl Figure {
             return Ok(String::from_utf8_lossy(&hashes).into_owned());
         }
         let (text, exponent) = match self {
-            Figure::Numeric(n) => scientific_numeric(n, decimals)?,
-            Figure::Integer(n) => scientific_float(*n as f64, decimals),
-            Figure::Float(f, _) => scientific_float(*f, decimals),
+            NumberToFormat::Numeric(n) => scientific_numeric(n, decimals)?,
+            NumberToFormat::Integer(n) => scientific_float(*n as f64, decimals),
+            NumberToFormat::Float(f, _) => scientific_float(*f, decimals),
         };
         let blank = if text.starts_with('-') { "" } else { " " };
         let sign = if exponent < 0 { '-' } else { '+' };
@@ -119,14 +119,14 @@ fn roman(n: Option<i64>) -> String {
 }
 
 /// Formats a number with a template.
-pub(crate) fn write_number(figure: &Figure, pattern: &str) -> SqlResult<String> {
-    let mut picture = Picture::read(pattern)?;
+pub(crate) fn write_number(figure: &NumberToFormat, pattern: &str) -> SqlResult<String> {
+    let mut picture = NumberTemplate::read(pattern)?;
     if picture.exponent {
         return figure.scientific(picture.whole, picture.decimals);
     }
     if picture.roman {
         let n = match figure {
-            Figure::Integer(n) => Some(*n),
+            NumberToFormat::Integer(n) => Some(*n),
             other => other.to_numeric()?.to_i64(),
         };
         return Ok(write_roman(&picture, &roman(n)));
@@ -146,13 +146,13 @@ pub(crate) fn write_number(figure: &Figure, pattern: &str) -> SqlResult<String> 
     Ok(Writer::new(&picture, digits, negative, missing).run())
 }
 
-fn write_roman(picture: &Picture, number: &str) -> String {
+fn write_roman(picture: &NumberTemplate, number: &str) -> String {
     let mut out = String::new();
     for node in &picture.nodes {
         match node {
             Node::Field(Key::Roman(upper)) => {
                 let number = if *upper { number.to_owned() } else { number.to_lowercase() };
-                out.push_str(&if picture.unfilled { number } else { format!("{number:>15}") });
+                out.push_str(&if picture.fill_mode { number } else { format!("{number:>15}") });
             }
             Node::Field(_) => {}
             Node::Text(c) | Node::Space(c) | Node::Separator(c) => out.push(*c),
@@ -163,7 +163,7 @@ fn write_roman(picture: &Picture, number: &str) -> String {
 
 /// Writes a number's digits into the positions of a template.
 struct Writer<'p> {
-    picture: &'p Picture,
+    picture: &'p NumberTemplate,
     digits: Vec<u8>,
     /// The index of the next digit to write.
     next: usize,
@@ -185,7 +185,7 @@ struct Writer<'p> {
 }
 
 impl<'p> Writer<'p> {
-    fn new(picture: &'p Picture, digits: String, negative: bool, missing: usize) -> Writer<'p> {
+    fn new(picture: &'p NumberTemplate, digits: String, negative: bool, missing: usize) -> Writer<'p> {
         let own_sign = picture.plus || picture.minus;
         let mut sign = picture.sign;
         if !own_sign && sign == Some(SignPlace::Before) && picture.whole == picture.digits_before_sign {
@@ -194,10 +194,10 @@ impl<'p> Writer<'p> {
         let sign_written = match own_sign {
             // With `PL` alone, a minus sign is still written next to the number.
             true => picture.minus,
-            false => !negative && picture.unfilled && picture.sign.is_none(),
+            false => !negative && picture.fill_mode && picture.sign.is_none(),
         };
         let mut last = None;
-        if picture.unfilled && picture.has_point {
+        if picture.fill_mode && picture.has_point {
             let digits = digits.as_bytes();
             let point = digits.iter().position(|b| *b == b'.');
             last = point.map(|point| {
@@ -221,7 +221,7 @@ impl<'p> Writer<'p> {
             negative,
             sign_written,
             sign,
-            brackets: picture.brackets && (own_sign || negative || !picture.unfilled),
+            brackets: picture.brackets && (own_sign || negative || !picture.fill_mode),
             last,
             end: end.max(0) as usize,
             in_number: false,
@@ -240,7 +240,7 @@ impl<'p> Writer<'p> {
     }
 
     fn field(&mut self, key: Key) {
-        let filled = !self.picture.unfilled;
+        let filled = !self.picture.fill_mode;
         match key {
             Key::Nine | Key::Zero | Key::Point => self.digit(key),
             Key::Comma if self.in_number => self.out.push(','),
@@ -276,14 +276,14 @@ impl<'p> Writer<'p> {
             Some(SignPlace::After) => return,
             None if self.brackets => self.out.push(if self.negative { '<' } else { ' ' }),
             None if self.negative => self.out.push('-'),
-            None if !self.picture.unfilled => self.out.push(' '),
+            None if !self.picture.fill_mode => self.out.push(' '),
             None => {}
         }
         self.sign_written = true;
     }
 
     fn digit(&mut self, key: Key) {
-        let filled = !self.picture.unfilled;
+        let filled = !self.picture.fill_mode;
         let zeros = self.picture.first_zero;
         self.in_number = false;
         let starts = self.place >= self.missing || zeros == Some(self.place);

@@ -13,11 +13,11 @@ use miniz_oxide::{deflate, inflate};
 use sha1::{Digest, Sha1};
 use subtle::ConstantTimeEq;
 
-use crate::cipher::{Aes, BLOCK_BYTES, failed};
+use crate::cipher::{Aes, BLOCK_BYTES, pgcrypto_error};
 use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_binary, sqlstate};
 
 /// The number of random bytes needed to encrypt a message: the salt and one prefix block.
-pub const CHANCE_BYTES: usize = key::SALT_BYTES + BLOCK_BYTES;
+pub const RANDOM_BYTES: usize = key::SALT_BYTES + BLOCK_BYTES;
 
 /// The maximum size of a value, in bytes.
 const BYTES_MAX: usize = (1 << 30) - 1;
@@ -53,7 +53,7 @@ impl Options {
             is_unicode: false,
             has_crlf: false,
         };
-        let illegal = || failed("Illegal argument to function");
+        let illegal = || pgcrypto_error("Illegal argument to function");
         if password.is_empty() {
             return Err(illegal());
         }
@@ -71,7 +71,7 @@ impl Options {
                         SqlError::unsupported(format!("the option {name}={value}")).hint("Omit the option.")
                     );
                 }
-                ("cipher-algo", ..) => return Err(failed("Unsupported cipher algorithm")),
+                ("cipher-algo", ..) => return Err(pgcrypto_error("Unsupported cipher algorithm")),
                 ("compress-algo", _, Ok(n @ ..=2)) => all.compression = n as u8,
                 ("compress-level", _, Ok(n @ ..=9)) => all.level = n as u8,
                 ("s2k-mode", _, Ok(n @ (0 | 1 | 3))) => all.mode = n as u8,
@@ -92,7 +92,7 @@ impl Options {
 }
 
 fn corrupt() -> SqlError {
-    failed("Wrong key or corrupt data")
+    pgcrypto_error("Wrong key or corrupt data")
 }
 
 /// Returns the key length of a cipher in bytes, or `None` if it is not AES.
@@ -108,7 +108,7 @@ pub fn encrypt(
     value: &Datum,
     password: &str,
     options: &str,
-    chance: &[u8; CHANCE_BYTES],
+    chance: &[u8; RANDOM_BYTES],
 ) -> SqlResult<Datum> {
     let options = Options::read(options, password)?;
     let (salt, first) = chance.split_at(key::SALT_BYTES);
@@ -139,7 +139,7 @@ pub fn encrypt(
     }
     plain.extend(CODE_HEAD);
     plain.extend(Sha1::digest(&plain));
-    Aes::new(&key).feed_back(&mut plain, true);
+    Aes::new(&key).apply_cfb(&mut plain, true);
 
     let mut out = Vec::new();
     packet::put(packet::PASSWORD, &[&[4, options.cipher], &way], &mut out);
@@ -161,7 +161,7 @@ fn cipher_of(body: &[u8], password: &str) -> SqlResult<Aes> {
     let key = key::derive(&mut rest, password, key_bytes(*cipher).ok_or_else(other)?).ok_or_else(corrupt)?;
     // Any remaining bytes are an encrypted session key.
     let mut own = rest.to_vec();
-    Aes::new(&key).feed_back(&mut own, false);
+    Aes::new(&key).apply_cfb(&mut own, false);
     match own.split_first() {
         None => Ok(Aes::new(&key)),
         Some((cipher, own)) if key_bytes(*cipher) == Some(own.len()) => Ok(Aes::new(own)),
@@ -170,7 +170,7 @@ fn cipher_of(body: &[u8], password: &str) -> SqlResult<Aes> {
 }
 
 /// Decrypts a message, verifies its integrity, and returns the tag and body of the inner packet.
-fn opened(mut message: &[u8], password: &str) -> SqlResult<(u8, Vec<u8>)> {
+fn decrypt_and_verify(mut message: &[u8], password: &str) -> SqlResult<(u8, Vec<u8>)> {
     let mut cipher = None;
     loop {
         match (packet::take(&mut message).ok_or_else(corrupt)?, &cipher) {
@@ -184,7 +184,7 @@ fn opened(mut message: &[u8], password: &str) -> SqlResult<(u8, Vec<u8>)> {
             }
             ((packet::PROTECTED, mut body), Some(cipher)) if message.is_empty() => {
                 let [1, data @ ..] = &mut body[..] else { return Err(corrupt()) };
-                cipher.feed_back(data, false);
+                cipher.apply_cfb(data, false);
                 let (hashed, code) = data.split_last_chunk::<CODE_BYTES>().ok_or_else(corrupt)?;
                 let is_whole = bool::from(Sha1::digest(hashed)[..].ct_eq(code));
                 let within = hashed.strip_suffix(&CODE_HEAD).and_then(|all| all.get(BLOCK_BYTES + 2..));
@@ -201,13 +201,13 @@ fn opened(mut message: &[u8], password: &str) -> SqlResult<(u8, Vec<u8>)> {
 /// Decrypts a message into text or bytea.
 pub(crate) fn decrypt(message: &[u8], password: &str, options: &str, as_text: bool) -> SqlResult<Datum> {
     let options = Options::read(options, password)?;
-    let (mut tag, mut body) = opened(message, password)?;
+    let (mut tag, mut body) = decrypt_and_verify(message, password)?;
     if tag == packet::COMPRESSED {
         let plain = match body.split_first() {
             Some((0, plain)) => Ok(plain.to_vec()),
             Some((1, packed)) => inflate::decompress_to_vec_with_limit(packed, BYTES_MAX),
             Some((2, packed)) => inflate::decompress_to_vec_zlib_with_limit(packed, BYTES_MAX),
-            _ => return Err(failed("Unsupported compression algorithm")),
+            _ => return Err(pgcrypto_error("Unsupported compression algorithm")),
         };
         (tag, body) = plain.ok().and_then(|plain| packet::take(&mut &plain[..])).ok_or_else(corrupt)?;
     }
@@ -217,7 +217,7 @@ pub(crate) fn decrypt(message: &[u8], password: &str, options: &str, as_text: bo
         return Ok(Datum::Bytea(data.into()));
     }
     if !matches!(kind, b't' | b'u') {
-        return Err(failed("Not text data"));
+        return Err(pgcrypto_error("Not text data"));
     }
     let text = decode_binary(data, SqlType::TEXT, &Formatting::default())?;
     Ok(text

@@ -4,7 +4,7 @@
 use bytes::{BufMut, BytesMut};
 
 use super::{Bound, Multirange, Range};
-use crate::array::put_field;
+use crate::array::put_length_prefixed;
 use crate::binary::Reader;
 use crate::{Datum, Formatting, SqlResult, SqlType, decode_binary};
 
@@ -27,7 +27,7 @@ pub(crate) fn encode(range: &Range, out: &mut BytesMut) {
     [lower, upper]
         .into_iter()
         .flat_map(|bound| &bound.value)
-        .for_each(|value| put_field(value, range.element, out));
+        .for_each(|value| put_length_prefixed(value, range.element, out));
 }
 
 /// Decodes a range of type `ty` from binary format.

@@ -20,7 +20,8 @@ use crate::{Datum, SqlError, SqlResult, SqlType, compare, sqlstate};
 pub(crate) use binary::{decode, encode};
 pub use set::Multirange;
 pub(crate) use set::{
-    contains, difference, ends_by, intersection, is_adjacent, is_before, overlaps, starts_from,
+    contains, difference, does_not_extend_left, does_not_extend_right, intersection, is_adjacent, is_before,
+    overlaps,
 };
 pub(crate) use text::{parse, write};
 
@@ -146,7 +147,7 @@ impl Range {
     }
 
     /// Whether the range contains `value`.
-    pub(crate) fn has(&self, value: &Datum) -> bool {
+    pub(crate) fn contains_value(&self, value: &Datum) -> bool {
         let start = Bound::lower(value.clone(), true);
         let is_in = |(lower, upper): &(Bound, Bound)| {
             lower.compare(&start, self.element).is_le() && upper.compare(&start, self.element).is_ge()

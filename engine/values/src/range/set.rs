@@ -97,12 +97,12 @@ pub(crate) fn is_before(a: &[Range], b: &[Range]) -> bool {
 }
 
 /// Implements `a &< b`: whether `a` does not extend to the right of `b`.
-pub(crate) fn ends_by(a: &[Range], b: &[Range]) -> bool {
+pub(crate) fn does_not_extend_right(a: &[Range], b: &[Range]) -> bool {
     ends(a).zip(ends(b)).is_some_and(|((_, a_end), (_, b_end))| a_end.compare(b_end, a[0].element).is_le())
 }
 
 /// Implements `a &> b`: whether `a` does not extend to the left of `b`.
-pub(crate) fn starts_from(a: &[Range], b: &[Range]) -> bool {
+pub(crate) fn does_not_extend_left(a: &[Range], b: &[Range]) -> bool {
     ends(a).zip(ends(b)).is_some_and(|((start, _), (other, _))| start.compare(other, a[0].element).is_ge())
 }
 

@@ -8,11 +8,11 @@ use regex_automata::nfa::thompson::pikevm::{Cache, PikeVM};
 use regex_automata::util::syntax;
 use regex_automata::{Anchored, Input, MatchKind};
 
-use super::translate::{Extent, Translated, invalid};
+use super::translate::{Greediness, Translated, invalid};
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The maximum number of backtracking steps in the search for one match. Each failed start position also counts as a step.
-const STEPS_BACK_MAX: usize = 10_000_000;
+const BACKTRACK_STEPS_MAX: usize = 10_000_000;
 
 /// A compiled regular expression.
 #[derive(Debug)]
@@ -22,26 +22,26 @@ pub(crate) struct Regex(Machine);
 enum Machine {
     /// A linear-time engine. It prefers the first alternative, so an optional second engine finds the longest or shortest end of
     /// the match.
-    Linear(regex::Regex, Option<Box<Ends>>),
+    Linear(regex::Regex, Option<Box<MatchEndFinder>>),
     Backtracking(fancy_regex::Regex),
 }
 
 /// An engine that explores all matches from one start position, to find the longest or shortest.
 #[derive(Debug)]
-struct Ends {
-    extent: Extent,
+struct MatchEndFinder {
+    extent: Greediness,
     machine: PikeVM,
     cache: Mutex<Cache>,
 }
 
 /// A match with its capture groups.
-pub(crate) struct Found<'t> {
+pub(crate) struct RegexMatch<'t> {
     text: &'t str,
     /// The byte ranges of the whole match and then of each capture group.
     parts: Vec<Option<Range<usize>>>,
 }
 
-impl<'t> Found<'t> {
+impl<'t> RegexMatch<'t> {
     /// Returns the byte range of the whole match.
     pub(crate) fn whole(&self) -> Range<usize> {
         self.range(0).unwrap_or_default()
@@ -53,12 +53,12 @@ impl<'t> Found<'t> {
     }
 
     /// Returns the text of capture group `n` (1-based), or of the whole match for 0.
-    pub(crate) fn part(&self, n: usize) -> Option<&'t str> {
+    pub(crate) fn group_text(&self, n: usize) -> Option<&'t str> {
         self.text.get(self.range(n)?)
     }
 
     /// Returns the number of capture groups in the pattern.
-    pub(crate) fn groups(&self) -> usize {
+    pub(crate) fn group_count(&self) -> usize {
         self.parts.len().saturating_sub(1)
     }
 }
@@ -70,7 +70,7 @@ fn too_complex() -> SqlError {
 fn gave_up(_: fancy_regex::Error) -> SqlError {
     SqlError::new(sqlstate::PROGRAM_LIMIT, "regular expression needs too much backtracking for this text")
         .detail(format!(
-            "A pattern with back references, lookahead or lookbehind is limited to {STEPS_BACK_MAX} backtracking steps per match and one \
+            "A pattern with back references, lookahead or lookbehind is limited to {BACKTRACK_STEPS_MAX} backtracking steps per match and one \
              million saved backtracking positions."
         ))
         .hint("Avoid back references, lookaround and nested quantifiers, or search a shorter text.")
@@ -78,12 +78,12 @@ fn gave_up(_: fancy_regex::Error) -> SqlError {
 
 impl Regex {
     pub(super) fn new(pattern: &Translated) -> SqlResult<Regex> {
-        let Translated { text, flags, goes_back, extent, .. } = pattern;
+        let Translated { text, flags, needs_backtracking: goes_back, extent, .. } = pattern;
         let (any_case, any_dot, lines) = (flags.ignore_case, !flags.stops_at_newline, flags.lines);
         if *goes_back {
             let mut builder = fancy_regex::RegexBuilder::new(text);
             builder.case_insensitive(any_case).dot_matches_new_line(any_dot).multi_line(lines);
-            builder.backtrack_limit(STEPS_BACK_MAX).leftmost_longest(pattern.wants_longest_alternative);
+            builder.backtrack_limit(BACKTRACK_STEPS_MAX).leftmost_longest(pattern.wants_longest_alternative);
             let refused = |error: fancy_regex::Error| too_complex().detail(format!("{error}."));
             return Ok(Regex(Machine::Backtracking(builder.build().map_err(refused)?)));
         }
@@ -96,7 +96,7 @@ impl Regex {
             }
             _ => too_complex(),
         })?;
-        let ends = |extent: Extent| {
+        let ends = |extent: Greediness| {
             let syntax = syntax::Config::new()
                 .case_insensitive(any_case)
                 .dot_matches_new_line(any_dot)
@@ -104,7 +104,11 @@ impl Regex {
             let all = PikeVM::config().match_kind(MatchKind::All);
             let machine =
                 PikeVM::builder().syntax(syntax).configure(all).build(text).map_err(|_| too_complex())?;
-            SqlResult::Ok(Box::new(Ends { extent, cache: Mutex::new(machine.create_cache()), machine }))
+            SqlResult::Ok(Box::new(MatchEndFinder {
+                extent,
+                cache: Mutex::new(machine.create_cache()),
+                machine,
+            }))
         };
         Ok(Regex(Machine::Linear(regex, extent.map(ends).transpose()?)))
     }
@@ -118,7 +122,7 @@ impl Regex {
     }
 
     /// Returns the first match at or after byte offset `from`.
-    pub(crate) fn find<'t>(&self, text: &'t str, from: usize) -> SqlResult<Option<Found<'t>>> {
+    pub(crate) fn find<'t>(&self, text: &'t str, from: usize) -> SqlResult<Option<RegexMatch<'t>>> {
         let parts = match &self.0 {
             Machine::Linear(regex, None) => regex
                 .captures_at(text, from)
@@ -131,15 +135,17 @@ impl Regex {
                 found.map(|all| all.iter().map(|part| part.map(|part| part.range())).collect())
             }
         };
-        Ok(parts.map(|parts| Found { text, parts }))
+        Ok(parts.map(|parts| RegexMatch { text, parts }))
     }
 }
 
-impl Ends {
+impl MatchEndFinder {
     /// Returns the group ranges of the match that starts at byte offset `start`.
     fn parts(&self, text: &str, start: usize) -> Vec<Option<Range<usize>>> {
-        let input =
-            Input::new(text).range(start..).anchored(Anchored::Yes).earliest(self.extent == Extent::Shortest);
+        let input = Input::new(text)
+            .range(start..)
+            .anchored(Anchored::Yes)
+            .earliest(self.extent == Greediness::Shortest);
         let mut captures = self.machine.create_captures();
         self.machine.search(&mut self.cache.lock(), &input, &mut captures);
         captures.iter().map(|part| part.map(|part| part.range())).collect()

@@ -7,13 +7,13 @@ mod translate;
 use std::cell::RefCell;
 use std::sync::Arc;
 
-pub(crate) use machine::{Found, Regex};
-pub(crate) use similar::similar_to_regular;
+pub(crate) use machine::{Regex, RegexMatch};
+pub(crate) use similar::similar_to_regex;
 
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The number of compiled patterns cached per thread, the same as in a PostgreSQL session.
-const KEPT: usize = 32;
+const CACHE_CAPACITY: usize = 32;
 
 /// The flags that control how a regular expression is parsed and matched.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -79,7 +79,7 @@ pub(crate) fn compile(pattern: &str, flags: Flags) -> SqlResult<Arc<Regex>> {
         match kept.iter().position(|one| one.flags == flags && one.pattern == pattern) {
             Some(at) => kept[..=at].rotate_right(1),
             None => {
-                kept.truncate(KEPT - 1);
+                kept.truncate(CACHE_CAPACITY - 1);
                 kept.insert(0, compiled(pattern, flags)?);
             }
         }
@@ -121,7 +121,7 @@ mod tests {
             assert!(!matches("x", &format!("^{n}$"), false).unwrap());
             assert!(matches("a", "^A$", true).unwrap() && !matches("a", "^A$", false).unwrap());
         }
-        COMPILED.with_borrow(|kept| assert_eq!(kept.len(), KEPT));
+        COMPILED.with_borrow(|kept| assert_eq!(kept.len(), CACHE_CAPACITY));
     }
 
     #[test]
@@ -146,12 +146,12 @@ mod tests {
 
     #[test]
     fn similar_to_is_anchored_and_divides_in_three() {
-        let is = |text, pattern| matches(text, &similar_to_regular(pattern, "\\").unwrap(), false).unwrap();
+        let is = |text, pattern| matches(text, &similar_to_regex(pattern, "\\").unwrap(), false).unwrap();
         assert!(is("abc", "_b%") && !is("abc", "b%") && is("abc", "a(b|x)c") && is("a.c", "a.c"));
         assert!(!is("axc", "a.c") && is("a%", r"a\%") && is("]", "[]]") && is("ab", "[^x]b"));
-        let parts = similar_to_regular("a#\"%#\"g", "#").unwrap();
+        let parts = similar_to_regex("a#\"%#\"g", "#").unwrap();
         let regex = compile(&parts, Flags::default()).unwrap();
-        assert_eq!(regex.find("abcdefg", 0).unwrap().unwrap().part(1), Some("bcdef"));
-        assert!(similar_to_regular("a", "xy").is_err());
+        assert_eq!(regex.find("abcdefg", 0).unwrap().unwrap().group_text(1), Some("bcdef"));
+        assert!(similar_to_regex("a", "xy").is_err());
     }
 }

@@ -4,7 +4,7 @@ use crate::{SqlError, SqlResult, sqlstate};
 
 /// Translates a SIMILAR TO pattern to a regular expression. An empty `escape` disables escaping. If escaped double quotes divide
 /// the pattern into three parts, the middle part becomes a capture group and the first part is non-greedy.
-pub(crate) fn similar_to_regular(pattern: &str, escape: &str) -> SqlResult<String> {
+pub(crate) fn similar_to_regex(pattern: &str, escape: &str) -> SqlResult<String> {
     let mut of_escape = escape.chars();
     let escape = of_escape.next();
     if of_escape.next().is_some() {

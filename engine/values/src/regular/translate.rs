@@ -15,7 +15,7 @@ pub(super) fn invalid(why: &str) -> SqlError {
 
 /// Whether a pattern prefers the longest or the shortest match at a start position (PostgreSQL 15 manual, 9.7.3.5).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Extent {
+pub(super) enum Greediness {
     Longest,
     Shortest,
 }
@@ -26,9 +26,9 @@ pub(super) struct Translated {
     /// The flags, including the options embedded in the pattern.
     pub(super) flags: Flags,
     /// Whether the pattern needs backtracking, because it has back references or lookaround.
-    pub(super) goes_back: bool,
+    pub(super) needs_backtracking: bool,
     /// The match preference, or `None` if the engine's first match is already correct.
-    pub(super) extent: Option<Extent>,
+    pub(super) extent: Option<Greediness>,
     /// Whether the pattern has alternatives and prefers the longest match.
     pub(super) wants_longest_alternative: bool,
 }
@@ -41,9 +41,9 @@ struct Group {
     /// The capture index, if the group captures.
     number: Option<usize>,
     /// Whether the group is a lookahead or a lookbehind.
-    looks: bool,
+    is_lookaround: bool,
     /// The greediness of the group's first quantifier, or longest if the group has alternatives.
-    extent: Option<Extent>,
+    extent: Option<Greediness>,
 }
 
 /// An element that a quantifier can apply to.
@@ -52,7 +52,7 @@ struct Atom {
     /// The offset at which the atom starts in `out`, if it is a group.
     group: Option<usize>,
     /// The atom's own greediness, before any quantifier.
-    extent: Option<Extent>,
+    extent: Option<Greediness>,
 }
 
 struct Translator<'p> {
@@ -69,7 +69,7 @@ struct Translator<'p> {
     /// The number of quantifiers with a variable repetition count.
     quantifiers: usize,
     has_alternatives: bool,
-    goes_back: bool,
+    needs_backtracking: bool,
 }
 
 /// Translates a pattern to the syntax of the regex crates.
@@ -78,7 +78,7 @@ pub(super) fn translate(pattern: &str, mut flags: Flags) -> SqlResult<Translated
         Ok(Translated {
             text: regex::escape(text),
             flags,
-            goes_back: false,
+            needs_backtracking: false,
             extent: None,
             wants_longest_alternative: false,
         })
@@ -112,16 +112,16 @@ pub(super) fn translate(pattern: &str, mut flags: Flags) -> SqlResult<Translated
         atom: None,
         quantifiers: 0,
         has_alternatives: false,
-        goes_back: false,
+        needs_backtracking: false,
     };
     translator.run()?;
     let extent =
         translator.group.extent.filter(|_| translator.has_alternatives || translator.quantifiers > 1);
-    let wants_longest_alternative = translator.has_alternatives && extent == Some(Extent::Longest);
+    let wants_longest_alternative = translator.has_alternatives && extent == Some(Greediness::Longest);
     Ok(Translated {
         text: translator.out,
         flags,
-        goes_back: translator.goes_back,
+        needs_backtracking: translator.needs_backtracking,
         extent,
         wants_longest_alternative,
     })
@@ -193,7 +193,7 @@ impl Translator<'_> {
             ')' => return self.close(),
             '|' | '^' | '$' => {
                 if c == '|' {
-                    (self.group.extent, self.has_alternatives) = (Some(Extent::Longest), true);
+                    (self.group.extent, self.has_alternatives) = (Some(Greediness::Longest), true);
                 }
                 self.out.push(c);
                 return Ok(None);
@@ -205,7 +205,7 @@ impl Translator<'_> {
     }
 
     fn is_looking(&self) -> bool {
-        self.group.looks || self.around.iter().any(|group| group.looks)
+        self.group.is_lookaround || self.around.iter().any(|group| group.is_lookaround)
     }
 
     fn open(&mut self) -> SqlResult<()> {
@@ -219,8 +219,8 @@ impl Translator<'_> {
             let kind = self.rest.next().filter(|c| matches!((behind, c), (_, '=' | '!') | (None, ':')));
             let kind = kind.ok_or_else(|| invalid("quantifier operand invalid"))?;
             self.out.extend([Some('?'), behind, Some(kind)].into_iter().flatten());
-            group.looks = kind != ':';
-            self.goes_back |= group.looks;
+            group.is_lookaround = kind != ':';
+            self.needs_backtracking |= group.is_lookaround;
         } else if self.is_looking() {
             // Parentheses inside a lookaround do not capture.
             self.out.push_str("?:");
@@ -239,7 +239,7 @@ impl Translator<'_> {
             self.captures[number] = true;
         }
         self.out.push(')');
-        Ok((!group.looks).then_some(Atom { group: Some(group.start), extent: group.extent }))
+        Ok((!group.is_lookaround).then_some(Atom { group: Some(group.start), extent: group.extent }))
     }
 
     /// Translates a quantifier such as `*` or `{2,3}`, with its optional non-greedy `?`. A fixed count (`is_fixed`) inherits the
@@ -247,7 +247,7 @@ impl Translator<'_> {
     fn quantifier(&mut self, text: &str, is_fixed: bool) -> SqlResult<()> {
         let atom = self.atom.take().ok_or_else(|| invalid("quantifier operand invalid"))?;
         let is_lazy = self.rest.next_if_eq(&'?').is_some();
-        let own = if is_lazy { Extent::Shortest } else { Extent::Longest };
+        let own = if is_lazy { Greediness::Shortest } else { Greediness::Longest };
         self.group.extent = self.group.extent.or(if is_fixed { atom.extent } else { Some(own) });
         self.quantifiers += usize::from(!is_fixed);
         match atom.group {
@@ -318,7 +318,7 @@ impl Translator<'_> {
         if self.is_looking() || self.captures.get(number - 1) != Some(&true) {
             return Err(invalid("invalid backreference number"));
         }
-        self.goes_back = true;
+        self.needs_backtracking = true;
         // Wrap the reference in a group, because a digit may follow.
         self.out.push_str(&format!("(?:\\{number})"));
         Ok(())

@@ -43,7 +43,7 @@ struct Language {
 
 /// The result of normalizing a token with a text search configuration.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Indexed {
+pub enum NormalizedToken {
     /// The token is ignored and does not occupy a word position.
     Nothing,
     /// The token is a stop word: it is not indexed, but occupies a word position.
@@ -104,11 +104,11 @@ impl Language {
         words.contains(word)
     }
 
-    fn lexeme(&self, word: String) -> Indexed {
+    fn lexeme(&self, word: String) -> NormalizedToken {
         match () {
-            () if word.len() > STEMMED_MAX => Indexed::Lexeme(word),
-            () if self.is_stop_word(&word) => Indexed::StopWord,
-            () => Indexed::Lexeme(Stemmer::create(self.stemmer).stem(&word).into_owned()),
+            () if word.len() > STEMMED_MAX => NormalizedToken::Lexeme(word),
+            () if self.is_stop_word(&word) => NormalizedToken::StopWord,
+            () => NormalizedToken::Lexeme(Stemmer::create(self.stemmer).stem(&word).into_owned()),
         }
     }
 }
@@ -171,30 +171,30 @@ impl Configuration {
 
     /// Normalizes a token into a lexeme, a stop word or nothing.
     #[must_use]
-    pub fn index(&self, kind: Kind, text: &str) -> Indexed {
+    pub fn index(&self, kind: Kind, text: &str) -> NormalizedToken {
         let is_ascii = matches!(kind, Kind::AsciiWord | Kind::HyphenAsciiWord | Kind::HyphenAsciiPart);
         match (kind, self.language) {
-            (Kind::Blank | Kind::Tag | Kind::Protocol | Kind::Entity, _) => Indexed::Nothing,
+            (Kind::Blank | Kind::Tag | Kind::Protocol | Kind::Entity, _) => NormalizedToken::Nothing,
             (_, Some(language)) if is_ascii && language.has_own_letters => {
                 match Configuration::of(Configuration::ENGLISH).and_then(|english| english.language) {
                     Some(english) => english.lexeme(text.to_lowercase()),
-                    None => Indexed::Lexeme(text.to_lowercase()),
+                    None => NormalizedToken::Lexeme(text.to_lowercase()),
                 }
             }
             (Kind::Word | Kind::HyphenWord | Kind::HyphenPart, Some(language)) => {
                 language.lexeme(text.to_lowercase())
             }
             (_, Some(language)) if is_ascii => language.lexeme(text.to_lowercase()),
-            _ => Indexed::Lexeme(text.to_lowercase()),
+            _ => NormalizedToken::Lexeme(text.to_lowercase()),
         }
     }
 
     /// Normalizes a single word with the configuration's dictionary, like `ts_lexize`.
     #[must_use]
-    pub fn lexize(&self, word: &str) -> Indexed {
+    pub fn lexize(&self, word: &str) -> NormalizedToken {
         match self.language {
             Some(language) => language.lexeme(word.to_lowercase()),
-            None => Indexed::Lexeme(word.to_lowercase()),
+            None => NormalizedToken::Lexeme(word.to_lowercase()),
         }
     }
 }
@@ -206,7 +206,7 @@ mod tests {
     #[test]
     fn words_lose_what_their_language_adds() {
         let lexeme = |of: &str, word: &str| match Configuration::named(of).unwrap().lexize(word) {
-            Indexed::Lexeme(lexeme) => lexeme,
+            NormalizedToken::Lexeme(lexeme) => lexeme,
             other => format!("{other:?}"),
         };
         for (language, word, expected) in [
@@ -221,7 +221,7 @@ mod tests {
             assert_eq!(lexeme(language, word), expected, "{language} {word}");
         }
         let russian = Configuration::named("russian").unwrap();
-        assert_eq!(russian.index(Kind::AsciiWord, "cats"), Indexed::Lexeme("cat".into()));
-        assert_eq!(russian.index(Kind::Blank, " "), Indexed::Nothing);
+        assert_eq!(russian.index(Kind::AsciiWord, "cats"), NormalizedToken::Lexeme("cat".into()));
+        assert_eq!(russian.index(Kind::Blank, " "), NormalizedToken::Nothing);
     }
 }

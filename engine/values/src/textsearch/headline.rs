@@ -1,11 +1,11 @@
 //! `ts_headline`: selects an excerpt of a document that matches a query, and highlights the query words. The selection follows
 //! PostgreSQL's algorithm.
 
-use super::configuration::{Configuration, Indexed};
+use super::configuration::{Configuration, NormalizedToken};
 use super::lexer::{Kind, Tokens};
 use super::query::{TsQuery, Word};
-use super::rank::{Spot, grown};
-use super::vector::Place;
+use super::rank::{Occurrence, extend_until_match};
+use super::vector::LexemePosition;
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The options argument of `ts_headline`.
@@ -95,17 +95,17 @@ impl Options {
 }
 
 /// A token of the document.
-struct Piece<'t> {
+struct HeadlineToken<'t> {
     kind: Kind,
     text: &'t str,
     /// The indexes of the query words that the token matches.
     answers: Vec<usize>,
     /// The word position of the token in the document.
-    at: Place,
+    at: LexemePosition,
     is_shown: bool,
 }
 
-impl Piece<'_> {
+impl HeadlineToken<'_> {
     /// Whether the token is a URL or a hyphenated word, which is printed through its component tokens.
     fn is_whole(&self) -> bool {
         let hyphenated = [Kind::HyphenNumberWord, Kind::HyphenAsciiWord, Kind::HyphenWord];
@@ -123,13 +123,13 @@ impl Piece<'_> {
 
 /// The tokenized document from which a headline is selected.
 struct Document<'t, 'o> {
-    pieces: Vec<Piece<'t>>,
+    pieces: Vec<HeadlineToken<'t>>,
     options: &'o Options,
 }
 
 /// A range of tokens that is a candidate for the headline.
 #[derive(Clone, Copy)]
-struct Stretch {
+struct Fragment {
     first: usize,
     last: usize,
     /// The number of words in the range. `wanted` counts those that match the query.
@@ -157,13 +157,13 @@ pub fn headline(configuration: &Configuration, text: &str, query: &TsQuery, opti
     document.write()
 }
 
-fn pieces<'t>(configuration: &Configuration, text: &'t str, words: &[&Word]) -> Vec<Piece<'t>> {
+fn pieces<'t>(configuration: &Configuration, text: &'t str, words: &[&Word]) -> Vec<HeadlineToken<'t>> {
     let mut at = 0;
     let piece = |token: super::lexer::Token<'t>| {
         let indexed = configuration.index(token.kind, token.text);
-        at += usize::from(indexed != Indexed::Nothing);
+        at += usize::from(indexed != NormalizedToken::Nothing);
         let answers = match &indexed {
-            Indexed::Lexeme(lexeme) => {
+            NormalizedToken::Lexeme(lexeme) => {
                 let is_it = |word: &Word| match word.prefix {
                     true => lexeme.starts_with(&*word.text),
                     false => **lexeme == *word.text,
@@ -172,7 +172,13 @@ fn pieces<'t>(configuration: &Configuration, text: &'t str, words: &[&Word]) -> 
             }
             _ => Vec::new(),
         };
-        Piece { kind: token.kind, text: token.text, answers, at: Place::new(at, 0), is_shown: false }
+        HeadlineToken {
+            kind: token.kind,
+            text: token.text,
+            answers,
+            at: LexemePosition::new(at, 0),
+            is_shown: false,
+        }
     };
     Tokens::new(text).map(piece).collect()
 }
@@ -193,21 +199,23 @@ impl Document<'_, '_> {
     fn covers(&self, query: &TsQuery, words: &[&Word]) -> Vec<(usize, usize)> {
         let Some(root) = &query.root else { return Vec::new() };
         let wanted = (0..self.pieces.len()).filter(|n| self.pieces[*n].is_wanted());
-        let (at, spots): (Vec<usize>, Vec<Spot>) = wanted
-            .map(|n| (n, Spot { place: self.pieces[n].at, lexeme: 0, words: self.pieces[n].answers.clone() }))
+        let (at, spots): (Vec<usize>, Vec<Occurrence>) = wanted
+            .map(|n| {
+                (n, Occurrence { place: self.pieces[n].at, lexeme: 0, words: self.pieces[n].answers.clone() })
+            })
             .unzip();
         // A longer cover would be truncated anyway.
         let longest = (self.options.words_max * 10).max(100);
         let cover = |from: usize| {
             let until = at.partition_point(|n| *n <= at[from] + longest);
-            grown(root, words, &spots, from..until).map(|last| (at[from], at[last]))
+            extend_until_match(root, words, &spots, from..until).map(|last| (at[from], at[last]))
         };
         (0..spots.len()).filter_map(cover).collect()
     }
 
     /// Selects the best headline around one of the covers, or the first words of the document if there are no covers.
     fn show_best(&mut self, covers: &[(usize, usize)]) {
-        let mut best: Option<(Stretch, bool)> = None;
+        let mut best: Option<(Fragment, bool)> = None;
         for (first, last) in covers {
             let stretch = self.around(*first, *last);
             let has_all = stretch.first <= *first && stretch.last >= *last;
@@ -228,15 +236,15 @@ impl Document<'_, '_> {
         }
     }
 
-    fn add(&self, n: usize, stretch: &mut Stretch) {
+    fn add(&self, n: usize, stretch: &mut Fragment) {
         stretch.words += usize::from(self.pieces[n].is_word());
         stretch.wanted += usize::from(self.pieces[n].is_wanted());
     }
 
     /// Extends or truncates a cover to a headline with a good length and ending.
-    fn around(&self, first: usize, last: usize) -> Stretch {
+    fn around(&self, first: usize, last: usize) -> Fragment {
         let (most, least) = (self.options.words_max, self.options.words_min);
-        let mut stretch = Stretch { first, last: first, words: 0, wanted: 0 };
+        let mut stretch = Fragment { first, last: first, words: 0, wanted: 0 };
         let mut n = first;
         while n <= last && stretch.words < most {
             self.add(n, &mut stretch);
@@ -291,7 +299,7 @@ impl Document<'_, '_> {
         }
         let mut shown = 0;
         while shown < self.options.pieces_max {
-            let order = |stretch: &&Stretch| (std::cmp::Reverse(stretch.wanted), stretch.words);
+            let order = |stretch: &&Fragment| (std::cmp::Reverse(stretch.wanted), stretch.words);
             let Some(best) = stretches.iter().filter(|stretch| stretch.wanted > 0).min_by_key(order) else {
                 break;
             };
@@ -306,9 +314,9 @@ impl Document<'_, '_> {
     }
 
     /// Returns the first fragment of a cover, limited to `MaxWords`. It starts and ends with a query word.
-    fn cut(&self, first: usize, last: usize) -> Stretch {
+    fn cut(&self, first: usize, last: usize) -> Fragment {
         let first = (first..=last).find(|n| self.pieces[*n].is_wanted()).unwrap_or(last);
-        let mut stretch = Stretch { first, last: first, words: 0, wanted: 0 };
+        let mut stretch = Fragment { first, last: first, words: 0, wanted: 0 };
         let mut n = first;
         while n <= last && stretch.words < self.options.words_max {
             self.add(n, &mut stretch);
@@ -326,7 +334,7 @@ impl Document<'_, '_> {
     }
 
     /// Extends a fragment on both sides, up to `MaxWords` and without overlapping fragments already selected.
-    fn widened(&self, mut stretch: Stretch) -> Stretch {
+    fn widened(&self, mut stretch: Fragment) -> Fragment {
         let most = self.options.words_max;
         if stretch.words >= most {
             return stretch;

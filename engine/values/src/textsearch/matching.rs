@@ -4,10 +4,10 @@
 //! the complement of those positions.
 
 use super::query::{Node, TsQuery, Word};
-use super::vector::{Lexeme, Place, TsVector};
+use super::vector::{Lexeme, LexemePosition, TsVector};
 
 /// The result of looking up a query word in a document.
-pub(super) enum Found {
+pub(super) enum WordLookup {
     No,
     /// The word occurs, but its positions are unknown or were not requested.
     Somewhere,
@@ -16,22 +16,22 @@ pub(super) enum Found {
 }
 
 /// A function that looks up a query word. It returns positions only if the flag is true.
-pub(super) type LookUp<'d> = dyn Fn(&Word, bool) -> Found + 'd;
+pub(super) type LookUp<'d> = dyn Fn(&Word, bool) -> WordLookup + 'd;
 
 /// The positions at which a subquery of a phrase matches, like PostgreSQL's `ExecPhraseData`.
-struct Places {
+struct PhrasePositions {
     /// The end positions of the matches, in ascending order.
     ends: Vec<u16>,
     /// Whether the set is negated: the subquery matches at every position except `ends`.
-    elsewhere: bool,
+    negated: bool,
     /// The number of positions that a match spans before its last word.
     width: u16,
 }
 
-enum Within {
+enum PhraseMatch {
     No,
     Maybe,
-    Yes(Places),
+    Yes(PhrasePositions),
 }
 
 impl TsQuery {
@@ -44,31 +44,31 @@ impl TsQuery {
 
 impl TsVector {
     /// Returns the lexemes that match a query word, either exactly or by prefix.
-    pub(super) fn meant(&self, word: &Word) -> &[Lexeme] {
+    pub(super) fn matching_lexemes(&self, word: &Word) -> &[Lexeme] {
         match word.prefix {
             true => self.starting_with(&word.text),
             false => self.find(&word.text).map_or(&[][..], std::slice::from_ref),
         }
     }
 
-    fn look_up(&self, word: &Word, wants_places: bool) -> Found {
-        let meant = self.meant(word);
-        let counts = |place: &&Place| word.weights == 0 || word.weights & 1 << place.weight() != 0;
+    fn look_up(&self, word: &Word, wants_places: bool) -> WordLookup {
+        let meant = self.matching_lexemes(word);
+        let counts = |place: &&LexemePosition| word.weights == 0 || word.weights & 1 << place.weight() != 0;
         // A stripped lexeme has no weights, so it satisfies any weight restriction.
         let is_bare = meant.iter().any(|lexeme| lexeme.places.is_empty());
         if !wants_places {
             let has = |lexeme: &Lexeme| word.weights == 0 || lexeme.places.iter().any(|place| counts(&place));
-            return if is_bare || meant.iter().any(has) { Found::Somewhere } else { Found::No };
+            return if is_bare || meant.iter().any(has) { WordLookup::Somewhere } else { WordLookup::No };
         }
         let places = meant.iter().flat_map(|lexeme| lexeme.places.iter().filter(counts));
         let mut ends: Vec<u16> = places.map(|place| place.at()).collect();
         match ends.is_empty() {
-            true if is_bare => Found::Somewhere,
-            true => Found::No,
+            true if is_bare => WordLookup::Somewhere,
+            true => WordLookup::No,
             false => {
                 ends.sort_unstable();
                 ends.dedup();
-                Found::At(ends)
+                WordLookup::At(ends)
             }
         }
     }
@@ -77,40 +77,42 @@ impl TsVector {
 /// Evaluates a query, using `look_up` to find its words.
 pub(super) fn holds(node: &Node, look_up: &LookUp<'_>) -> bool {
     match node {
-        Node::Word(word) => !matches!(look_up(word, false), Found::No),
+        Node::Word(word) => !matches!(look_up(word, false), WordLookup::No),
         Node::Not(node) => !holds(node, look_up),
         Node::All(parts) => parts.iter().all(|part| holds(part, look_up)),
         Node::Any(parts) => parts.iter().any(|part| holds(part, look_up)),
         // A phrase cannot be verified without positions, so that counts as no match.
-        Node::Phrase(_) => matches!(places(node, look_up), Within::Yes(_)),
+        Node::Phrase(_) => matches!(places(node, look_up), PhraseMatch::Yes(_)),
     }
 }
 
-fn places(node: &Node, look_up: &LookUp<'_>) -> Within {
-    let fold = |parts: &[Node], pair: fn(Within, Within) -> Within| {
+fn places(node: &Node, look_up: &LookUp<'_>) -> PhraseMatch {
+    let fold = |parts: &[Node], pair: fn(PhraseMatch, PhraseMatch) -> PhraseMatch| {
         let mut parts = parts.iter().map(|part| places(part, look_up));
-        let first = parts.next().unwrap_or(Within::No);
+        let first = parts.next().unwrap_or(PhraseMatch::No);
         parts.fold(first, pair)
     };
     match node {
         Node::Word(word) => match look_up(word, true) {
-            Found::No => Within::No,
-            Found::Somewhere => Within::Maybe,
-            Found::At(ends) => Within::Yes(Places { ends, elsewhere: false, width: 0 }),
+            WordLookup::No => PhraseMatch::No,
+            WordLookup::Somewhere => PhraseMatch::Maybe,
+            WordLookup::At(ends) => PhraseMatch::Yes(PhrasePositions { ends, negated: false, width: 0 }),
         },
         Node::Not(node) => match places(node, look_up) {
-            Within::No => Within::Yes(Places { ends: Vec::new(), elsewhere: true, width: 0 }),
-            Within::Maybe => Within::Maybe,
-            Within::Yes(found) => Places { elsewhere: !found.elsewhere, ..found }.found(),
+            PhraseMatch::No => {
+                PhraseMatch::Yes(PhrasePositions { ends: Vec::new(), negated: true, width: 0 })
+            }
+            PhraseMatch::Maybe => PhraseMatch::Maybe,
+            PhraseMatch::Yes(found) => PhrasePositions { negated: !found.negated, ..found }.found(),
         },
         Node::All(parts) => fold(parts, |a, b| both(a, b, None)),
         Node::Any(parts) => fold(parts, either),
         Node::Phrase(parts) => {
-            let mut before = Within::No;
+            let mut before = PhraseMatch::No;
             for (n, (distance, part)) in parts.iter().enumerate() {
                 let here = places(part, look_up);
                 before = if n == 0 { here } else { both(before, here, Some(*distance)) };
-                if matches!(before, Within::No) {
+                if matches!(before, PhraseMatch::No) {
                     break;
                 }
             }
@@ -120,11 +122,11 @@ fn places(node: &Node, look_up: &LookUp<'_>) -> Within {
 }
 
 /// Combines two operands of AND, which must match at the same position, or of a phrase operator, which must be `distance` apart.
-fn both(left: Within, right: Within, distance: Option<u16>) -> Within {
+fn both(left: PhraseMatch, right: PhraseMatch, distance: Option<u16>) -> PhraseMatch {
     let (left, right) = match (left, right) {
-        (Within::No, _) | (_, Within::No) => return Within::No,
-        (Within::Maybe, _) | (_, Within::Maybe) => return Within::Maybe,
-        (Within::Yes(left), Within::Yes(right)) => (left, right),
+        (PhraseMatch::No, _) | (_, PhraseMatch::No) => return PhraseMatch::No,
+        (PhraseMatch::Maybe, _) | (_, PhraseMatch::Maybe) => return PhraseMatch::Maybe,
+        (PhraseMatch::Yes(left), PhraseMatch::Yes(right)) => (left, right),
     };
     let (shifts, width) = match distance {
         Some(distance) => {
@@ -133,8 +135,8 @@ fn both(left: Within, right: Within, distance: Option<u16>) -> Within {
         }
         None => aligned(&left, &right),
     };
-    match (left.elsewhere, right.elsewhere) {
-        (true, true) => merged(&left, &right, shifts, width, |a, b| a || b).but_there(),
+    match (left.negated, right.negated) {
+        (true, true) => merged(&left, &right, shifts, width, |a, b| a || b).complement(),
         (true, false) => merged(&left, &right, shifts, width, |a, b| !a && b).found(),
         (false, true) => merged(&left, &right, shifts, width, |a, b| a && !b).found(),
         (false, false) => merged(&left, &right, shifts, width, |a, b| a && b).found(),
@@ -142,35 +144,35 @@ fn both(left: Within, right: Within, distance: Option<u16>) -> Within {
 }
 
 /// Combines two operands of OR inside a phrase.
-fn either(left: Within, right: Within) -> Within {
+fn either(left: PhraseMatch, right: PhraseMatch) -> PhraseMatch {
     let (left, right) = match (left, right) {
-        (Within::Maybe, _) | (_, Within::Maybe) => return Within::Maybe,
-        (Within::No, other) | (other, Within::No) => return other,
-        (Within::Yes(left), Within::Yes(right)) => (left, right),
+        (PhraseMatch::Maybe, _) | (_, PhraseMatch::Maybe) => return PhraseMatch::Maybe,
+        (PhraseMatch::No, other) | (other, PhraseMatch::No) => return other,
+        (PhraseMatch::Yes(left), PhraseMatch::Yes(right)) => (left, right),
     };
     let (shifts, width) = aligned(&left, &right);
-    match (left.elsewhere, right.elsewhere) {
-        (true, true) => merged(&left, &right, shifts, width, |a, b| a && b).but_there(),
-        (true, false) => merged(&left, &right, shifts, width, |a, b| a && !b).but_there(),
-        (false, true) => merged(&left, &right, shifts, width, |a, b| !a && b).but_there(),
+    match (left.negated, right.negated) {
+        (true, true) => merged(&left, &right, shifts, width, |a, b| a && b).complement(),
+        (true, false) => merged(&left, &right, shifts, width, |a, b| a && !b).complement(),
+        (false, true) => merged(&left, &right, shifts, width, |a, b| !a && b).complement(),
         (false, false) => merged(&left, &right, shifts, width, |a, b| a || b).found(),
     }
 }
 
 /// Returns the shifts that align the starts of two operands, and the width of the wider one.
-fn aligned(left: &Places, right: &Places) -> ((u16, u16), u16) {
+fn aligned(left: &PhrasePositions, right: &PhrasePositions) -> ((u16, u16), u16) {
     let width = left.width.max(right.width);
     ((width - left.width, width - right.width), width)
 }
 
 /// Merges two shifted position lists. `keeps` decides on each position from whether it is in the left and in the right list.
 fn merged(
-    left: &Places,
-    right: &Places,
+    left: &PhrasePositions,
+    right: &PhrasePositions,
     (by, other_by): (u16, u16),
     width: u16,
     keeps: fn(bool, bool) -> bool,
-) -> Places {
+) -> PhrasePositions {
     let mut ends = Vec::new();
     let mut left = left.ends.iter().map(|at| at.saturating_add(by)).peekable();
     let mut right = right.ends.iter().map(|at| at.saturating_add(other_by)).peekable();
@@ -180,17 +182,17 @@ fn merged(
             ends.push(at);
         }
     }
-    Places { ends, elsewhere: false, width }
+    PhrasePositions { ends, negated: false, width }
 }
 
-impl Places {
-    fn found(self) -> Within {
-        if self.ends.is_empty() && !self.elsewhere { Within::No } else { Within::Yes(self) }
+impl PhrasePositions {
+    fn found(self) -> PhraseMatch {
+        if self.ends.is_empty() && !self.negated { PhraseMatch::No } else { PhraseMatch::Yes(self) }
     }
 
     /// Returns the complement: a match at every position except these.
-    fn but_there(self) -> Within {
-        Within::Yes(Places { elsewhere: true, ..self })
+    fn complement(self) -> PhraseMatch {
+        PhraseMatch::Yes(PhrasePositions { negated: true, ..self })
     }
 }
 

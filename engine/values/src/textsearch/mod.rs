@@ -19,9 +19,9 @@ mod reading;
 mod rewrite;
 mod vector;
 
-pub use configuration::{Configuration, Indexed};
+pub use configuration::{Configuration, NormalizedToken};
 pub use headline::{Options, headline};
 pub use lexer::{Kind, Token, Tokens};
 pub use query::{Node, TsQuery, Word};
 pub use rank::{WEIGHTS, rank, rank_by_covers};
-pub use vector::{Lexeme, Place, TsVector};
+pub use vector::{Lexeme, LexemePosition, TsVector};

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use bytes::{BufMut, BytesMut};
 
 use super::reading;
-use super::vector::{PLACE_MAX, write_word};
+use super::vector::{POSITION_MAX, write_word};
 use crate::{SqlError, SqlResult};
 
 /// The maximum nesting depth of a query tree.
@@ -224,7 +224,7 @@ impl TsQuery {
     /// 42601 for invalid syntax.
     pub fn parse(text: &str) -> SqlResult<TsQuery> {
         reading::operators(text, &mut |word, weights, prefix| {
-            Ok(reading::Part::Node(Node::Word(Word { text: word.into(), weights, prefix })))
+            Ok(reading::Subquery::Node(Node::Word(Word { text: word.into(), weights, prefix })))
         })
     }
 
@@ -312,7 +312,7 @@ impl Item {
             [OPERATOR, 3, ref behind @ ..] => (Item::Pair(|a, _, b| Node::any(a, b), 0), behind),
             [OPERATOR, 4, high, low, ref behind @ ..] => {
                 let distance = u16::from_be_bytes([high, low]);
-                (Item::Pair(Node::phrase, Some(distance).filter(|n| *n <= PLACE_MAX + 1)?), behind)
+                (Item::Pair(Node::phrase, Some(distance).filter(|n| *n <= POSITION_MAX + 1)?), behind)
             }
             _ => return None,
         };

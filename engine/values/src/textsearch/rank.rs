@@ -1,14 +1,14 @@
 //! Relevance ranking (`ts_rank`, `ts_rank_cd`), using PostgreSQL's formulas.
 
-use super::matching::{Found, holds};
+use super::matching::{WordLookup, holds};
 use super::query::{Node, TsQuery, Word};
-use super::vector::{Lexeme, PLACE_MAX, Place, TsVector};
+use super::vector::{Lexeme, LexemePosition, POSITION_MAX, TsVector};
 
 /// The default values of the weights D, C, B and A.
 pub const WEIGHTS: [f32; 4] = [0.1, 0.2, 0.4, 1.0];
 
 /// The tiny positive rank used when no pair of query words contributes a score.
-const LEAST: f32 = 1e-20;
+const MIN_RANK: f32 = 1e-20;
 
 /// The bits of the normalization argument, which select what the rank is divided by.
 mod norm {
@@ -21,7 +21,7 @@ mod norm {
 }
 
 /// Returns the positions of a lexeme. A stripped lexeme gets the single placeholder position `nowhere`.
-fn places(lexeme: &Lexeme, nowhere: Place) -> Vec<Place> {
+fn places(lexeme: &Lexeme, nowhere: LexemePosition) -> Vec<LexemePosition> {
     if lexeme.places.is_empty() { vec![nowhere] } else { lexeme.places.clone() }
 }
 
@@ -37,9 +37,9 @@ fn words(root: &Node) -> Vec<&Word> {
 /// Ranks by how often the query words occur, counting the highest-weighted position first (`calc_rank_or`).
 fn by_places(weights: &[f32; 4], vector: &TsVector, words: &[&Word]) -> f32 {
     let mut rank = 0.0_f32;
-    for lexeme in words.iter().flat_map(|word| vector.meant(word)) {
+    for lexeme in words.iter().flat_map(|word| vector.matching_lexemes(word)) {
         let (mut sum, mut best, mut best_at) = (0.0_f32, -1.0_f32, 0);
-        for (n, place) in places(lexeme, Place::new(0, 0)).iter().enumerate() {
+        for (n, place) in places(lexeme, LexemePosition::new(0, 0)).iter().enumerate() {
             let weight = weights[usize::from(place.weight())];
             sum += weight / ((n + 1) * (n + 1)) as f32;
             if weight > best {
@@ -58,18 +58,18 @@ fn by_nearness(weights: &[f32; 4], vector: &TsVector, words: &[&Word]) -> f32 {
     if words.len() < 2 {
         return by_places(weights, vector, words);
     }
-    let nowhere = Place::new(usize::from(PLACE_MAX), 0);
-    let weight = |place: &Place| weights[usize::from(place.weight())];
+    let nowhere = LexemePosition::new(usize::from(POSITION_MAX), 0);
+    let weight = |place: &LexemePosition| weights[usize::from(place.weight())];
     let mut rank = -1.0_f32;
-    let mut before: Vec<(Vec<Place>, bool)> = Vec::new();
+    let mut before: Vec<(Vec<LexemePosition>, bool)> = Vec::new();
     for word in words {
         let mut own = None;
-        for lexeme in vector.meant(word) {
+        for lexeme in vector.matching_lexemes(word) {
             let (here, is_bare) = (places(lexeme, nowhere), lexeme.places.is_empty());
             for (there, other_is_bare) in &before {
                 for (a, b) in here.iter().flat_map(|a| there.iter().map(move |b| (a, b))) {
                     let distance = match a.at().abs_diff(b.at()) {
-                        0 if is_bare || *other_is_bare => PLACE_MAX + 1,
+                        0 if is_bare || *other_is_bare => POSITION_MAX + 1,
                         0 => continue,
                         distance => distance,
                     };
@@ -109,7 +109,7 @@ pub fn rank(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by: i32) -> 
         _ => by_places(weights, vector, &words),
     };
     if rank < 0.0 {
-        rank = LEAST;
+        rank = MIN_RANK;
     }
     let unique = vector.lexemes().len() as f64;
     let mut divide = |is_wanted: i32, by_what: f64| {
@@ -125,8 +125,8 @@ pub fn rank(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by: i32) -> 
 }
 
 /// An occurrence in the document of a lexeme that matches the query.
-pub(super) struct Spot {
-    pub(super) place: Place,
+pub(super) struct Occurrence {
+    pub(super) place: LexemePosition,
     /// An identifier of the lexeme, used to merge duplicate occurrences.
     pub(super) lexeme: usize,
     /// The indexes of the query words that the occurrence matches.
@@ -135,11 +135,11 @@ pub(super) struct Spot {
 
 /// Finds the next cover, a minimal range of occurrences that satisfies the query. Returns its first and last index, and where to
 /// resume the search.
-fn cover(root: &Node, words: &[&Word], spots: &[Spot], from: usize) -> Option<(usize, usize, usize)> {
+fn cover(root: &Node, words: &[&Word], spots: &[Occurrence], from: usize) -> Option<(usize, usize, usize)> {
     let mut from = from;
     loop {
-        let last = grown(root, words, spots, from..spots.len())?;
-        let first = grown(root, words, spots, (from..last + 1).rev()).unwrap_or(from);
+        let last = extend_until_match(root, words, spots, from..spots.len())?;
+        let first = extend_until_match(root, words, spots, (from..last + 1).rev()).unwrap_or(from);
         if spots[first].place.at() <= spots[last].place.at() {
             return Some((first, last, first + 1));
         }
@@ -148,10 +148,10 @@ fn cover(root: &Node, words: &[&Word], spots: &[Spot], from: usize) -> Option<(u
 }
 
 /// Adds occurrences in the given order until they satisfy the query, and returns the index of the last one added.
-pub(super) fn grown(
+pub(super) fn extend_until_match(
     root: &Node,
     words: &[&Word],
-    spots: &[Spot],
+    spots: &[Occurrence],
     order: impl Iterator<Item = usize>,
 ) -> Option<usize> {
     let mut seen: Vec<Vec<u16>> = vec![Vec::new(); words.len()];
@@ -162,14 +162,14 @@ pub(super) fn grown(
         let look_up = |word: &Word, wants_places: bool| {
             let own = words.iter().position(|other| std::ptr::eq(*other, word)).unwrap_or_default();
             match seen[own].is_empty() {
-                true => Found::No,
+                true => WordLookup::No,
                 false if wants_places => {
                     let mut ends = seen[own].clone();
                     ends.sort_unstable();
                     ends.dedup();
-                    Found::At(ends)
+                    WordLookup::At(ends)
                 }
-                false => Found::Somewhere,
+                false => WordLookup::Somewhere,
             }
         };
         if holds(root, &look_up) {
@@ -180,14 +180,15 @@ pub(super) fn grown(
 }
 
 /// Returns the occurrences of the query words, sorted by position.
-fn spots(vector: &TsVector, words: &[&Word]) -> Vec<Spot> {
-    let mut spots: Vec<Spot> = Vec::new();
+fn spots(vector: &TsVector, words: &[&Word]) -> Vec<Occurrence> {
+    let mut spots: Vec<Occurrence> = Vec::new();
     for (n, word) in words.iter().enumerate() {
-        for lexeme in vector.meant(word) {
+        for lexeme in vector.matching_lexemes(word) {
             let own = std::ptr::from_ref(lexeme).addr();
-            let counts = |place: &&Place| word.weights == 0 || word.weights & 1 << place.weight() != 0;
+            let counts =
+                |place: &&LexemePosition| word.weights == 0 || word.weights & 1 << place.weight() != 0;
             let places = lexeme.places.iter().filter(counts);
-            spots.extend(places.map(|place| Spot { place: *place, lexeme: own, words: vec![n] }));
+            spots.extend(places.map(|place| Occurrence { place: *place, lexeme: own, words: vec![n] }));
         }
     }
     spots.sort_by_key(|spot| (spot.place.at(), spot.place.weight(), spot.lexeme));
@@ -211,7 +212,7 @@ pub fn rank_by_covers(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by
     let (mut rank, mut from) = (0.0_f64, 0);
     let (mut covers, mut nearness, mut middle_before) = (0.0_f64, 0.0_f64, 0.0_f64);
     while let Some((first, last, next)) = cover(root, &words, &spots, from) {
-        let worth = |spot: &Spot| 1.0 / f64::from(weights[usize::from(spot.place.weight())]);
+        let worth = |spot: &Occurrence| 1.0 / f64::from(weights[usize::from(spot.place.weight())]);
         let count = last - first;
         let sum: f64 = spots[first..=last].iter().map(worth).sum();
         let (start, end) = (spots[first].place.at(), spots[last].place.at());

@@ -1,10 +1,10 @@
 //! The tsquery parsers: with operators (`tsquery`, `to_tsquery`), for plain text (`plainto_tsquery`, `phraseto_tsquery`), and for
 //! web search syntax (`websearch_to_tsquery`).
 
-use super::configuration::{Configuration, Indexed};
+use super::configuration::{Configuration, NormalizedToken};
 use super::lexer::Tokens;
 use super::query::{Node, TsQuery, Word, too_deep};
-use super::vector::{PLACE_MAX, WORD_MAX, read_word};
+use super::vector::{POSITION_MAX, WORD_MAX, read_word};
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The maximum nesting depth of parentheses and NOT operators.
@@ -12,72 +12,72 @@ const LEVELS_MAX: usize = 200;
 
 /// A subquery during parsing, which tracks removed stop words so that phrase distances stay correct.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Part {
+pub(super) enum Subquery {
     Node(Node),
     /// A subquery of only stop words, with the distance that it adds between its neighbors in a phrase.
-    Gone(u16),
+    StopWordsOnly(u16),
     /// A subquery with the number of stop words removed at its start and at its end.
-    Cut(u16, Node, u16),
+    Trimmed(u16, Node, u16),
 }
 
 /// The operator that joins two subqueries.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Between {
+enum JoinOperator {
     All,
     Any,
     Phrase(u16),
 }
 
 /// A callback that converts an operand, with its weights and prefix flag, to a subquery.
-type Make<'f> = dyn FnMut(&str, u8, bool) -> SqlResult<Part> + 'f;
+type OperandBuilder<'f> = dyn FnMut(&str, u8, bool) -> SqlResult<Subquery> + 'f;
 
-impl Part {
+impl Subquery {
     /// Returns the remaining node, with the number of stop words removed at its start and at its end.
     fn open(self) -> (u16, Option<Node>, u16) {
         match self {
-            Part::Node(node) => (0, Some(node), 0),
-            Part::Gone(width) => (width, None, width),
-            Part::Cut(start, node, end) => (start, Some(node), end),
+            Subquery::Node(node) => (0, Some(node), 0),
+            Subquery::StopWordsOnly(width) => (width, None, width),
+            Subquery::Trimmed(start, node, end) => (start, Some(node), end),
         }
     }
 
-    fn cut(start: u16, node: Node, end: u16) -> Part {
-        if start == 0 && end == 0 { Part::Node(node) } else { Part::Cut(start, node, end) }
+    fn cut(start: u16, node: Node, end: u16) -> Subquery {
+        if start == 0 && end == 0 { Subquery::Node(node) } else { Subquery::Trimmed(start, node, end) }
     }
 
     /// Joins two subqueries. A stop word removed from a phrase increases the distance between its neighbors.
-    fn joined(self, between: Between, right: Part) -> Part {
-        let sum = |a: u16, b: u16| a.saturating_add(b).min(PLACE_MAX);
+    fn joined(self, between: JoinOperator, right: Subquery) -> Subquery {
+        let sum = |a: u16, b: u16| a.saturating_add(b).min(POSITION_MAX);
         let ((start, left, before), (behind, right, end)) = (self.open(), right.open());
         let distance = match between {
-            Between::Phrase(distance) => distance,
+            JoinOperator::Phrase(distance) => distance,
             _ => 0,
         };
-        let is_phrase = matches!(between, Between::Phrase(_));
+        let is_phrase = matches!(between, JoinOperator::Phrase(_));
         match (left, right) {
-            (None, None) if is_phrase => Part::Gone(sum(sum(start, distance), behind)),
-            (None, None) => Part::Gone(start.max(behind)),
-            (None, Some(right)) if is_phrase => Part::cut(sum(sum(start, distance), behind), right, end),
-            (None, Some(right)) => Part::cut(behind, right, end),
-            (Some(left), None) if is_phrase => Part::cut(start, left, sum(sum(before, distance), end)),
-            (Some(left), None) => Part::cut(start, left, before),
+            (None, None) if is_phrase => Subquery::StopWordsOnly(sum(sum(start, distance), behind)),
+            (None, None) => Subquery::StopWordsOnly(start.max(behind)),
+            (None, Some(right)) if is_phrase => Subquery::cut(sum(sum(start, distance), behind), right, end),
+            (None, Some(right)) => Subquery::cut(behind, right, end),
+            (Some(left), None) if is_phrase => Subquery::cut(start, left, sum(sum(before, distance), end)),
+            (Some(left), None) => Subquery::cut(start, left, before),
             (Some(left), Some(right)) => match between {
-                Between::Phrase(_) => {
+                JoinOperator::Phrase(_) => {
                     let distance = sum(distance, sum(before, behind));
-                    Part::cut(start, Node::phrase(left, distance, right), end)
+                    Subquery::cut(start, Node::phrase(left, distance, right), end)
                 }
-                Between::All => Part::Node(Node::all(left, right)),
-                Between::Any => Part::Node(Node::any(left, right)),
+                JoinOperator::All => Subquery::Node(Node::all(left, right)),
+                JoinOperator::Any => Subquery::Node(Node::any(left, right)),
             },
         }
     }
 
-    fn negated(self) -> Part {
+    fn negated(self) -> Subquery {
         let not = |node| Node::Not(Box::new(node));
         match self {
-            Part::Node(node) => Part::Node(not(node)),
-            Part::Gone(width) => Part::Gone(width),
-            Part::Cut(start, node, end) => Part::Cut(start, not(node), end),
+            Subquery::Node(node) => Subquery::Node(not(node)),
+            Subquery::StopWordsOnly(width) => Subquery::StopWordsOnly(width),
+            Subquery::Trimmed(start, node, end) => Subquery::Trimmed(start, not(node), end),
         }
     }
 
@@ -87,7 +87,7 @@ impl Part {
 }
 
 /// Parses a query with operators. `make` converts each operand to a subquery.
-pub(super) fn operators(text: &str, make: &mut Make<'_>) -> SqlResult<TsQuery> {
+pub(super) fn operators(text: &str, make: &mut OperandBuilder<'_>) -> SqlResult<TsQuery> {
     if text.trim().is_empty() {
         return Ok(TsQuery::default());
     }
@@ -100,7 +100,7 @@ pub(super) fn operators(text: &str, make: &mut Make<'_>) -> SqlResult<TsQuery> {
 struct Reader<'t, 'f> {
     text: &'t str,
     rest: &'t str,
-    make: &'t mut Make<'f>,
+    make: &'t mut OperandBuilder<'f>,
     levels: usize,
 }
 
@@ -120,34 +120,35 @@ impl Reader<'_, '_> {
         behind.is_some()
     }
 
-    fn any(&mut self) -> SqlResult<Part> {
+    fn any(&mut self) -> SqlResult<Subquery> {
         let mut left = self.all()?;
         while self.takes('|') {
-            left = left.joined(Between::Any, self.all()?);
+            left = left.joined(JoinOperator::Any, self.all()?);
         }
         Ok(left)
     }
 
-    fn all(&mut self) -> SqlResult<Part> {
+    fn all(&mut self) -> SqlResult<Subquery> {
         let mut left = self.phrase()?;
         while self.takes('&') {
-            left = left.joined(Between::All, self.phrase()?);
+            left = left.joined(JoinOperator::All, self.phrase()?);
         }
         Ok(left)
     }
 
-    fn phrase(&mut self) -> SqlResult<Part> {
+    fn phrase(&mut self) -> SqlResult<Subquery> {
         let mut left = self.one()?;
         while self.takes('<') {
             let (distance, behind) = self.rest.split_once('>').ok_or_else(|| self.bad())?;
             let distance = match distance {
                 "-" => 1,
                 digits if !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit()) => {
-                    let distance = digits.parse::<u16>().ok().filter(|distance| *distance <= PLACE_MAX + 1);
+                    let distance =
+                        digits.parse::<u16>().ok().filter(|distance| *distance <= POSITION_MAX + 1);
                     distance.ok_or_else(|| {
                         let message = format!(
                             "distance in phrase operator must be an integer value between zero and {} inclusive",
-                            PLACE_MAX + 1
+                            POSITION_MAX + 1
                         );
                         SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
                     })?
@@ -155,12 +156,12 @@ impl Reader<'_, '_> {
                 _ => return Err(self.bad()),
             };
             self.rest = behind;
-            left = left.joined(Between::Phrase(distance), self.one()?);
+            left = left.joined(JoinOperator::Phrase(distance), self.one()?);
         }
         Ok(left)
     }
 
-    fn one(&mut self) -> SqlResult<Part> {
+    fn one(&mut self) -> SqlResult<Subquery> {
         self.levels += 1;
         if self.levels > LEVELS_MAX {
             return Err(too_deep());
@@ -180,7 +181,7 @@ impl Reader<'_, '_> {
         Ok(part)
     }
 
-    fn word(&mut self) -> SqlResult<Part> {
+    fn word(&mut self) -> SqlResult<Subquery> {
         if self.rest.is_empty() {
             return Err(SqlError::syntax(format!("no operand in tsquery: \"{}\"", self.text)));
         }
@@ -213,12 +214,12 @@ impl Reader<'_, '_> {
 fn lexemes(
     configuration: &Configuration,
     text: &str,
-    between: Between,
+    between: JoinOperator,
     (weights, prefix): (u8, bool),
-) -> Part {
+) -> Subquery {
     // Leading stop words are dropped, because they have no preceding word to be distant from.
-    let (mut whole, mut missing): (Option<Part>, u16) = (None, 0);
-    let mut add = |part: Part| {
+    let (mut whole, mut missing): (Option<Subquery>, u16) = (None, 0);
+    let mut add = |part: Subquery| {
         whole = Some(match whole.take() {
             Some(before) => before.joined(between, part),
             None => part,
@@ -227,17 +228,17 @@ fn lexemes(
     let mut is_first = true;
     for token in Tokens::new(text) {
         match configuration.index(token.kind, token.text) {
-            Indexed::Nothing => {}
-            Indexed::StopWord => missing = missing.saturating_add(u16::from(!is_first)),
-            Indexed::Lexeme(word) if word.is_empty() || word.len() > WORD_MAX => {}
-            Indexed::Lexeme(word) => {
-                (0..std::mem::take(&mut missing)).for_each(|_| add(Part::Gone(0)));
-                add(Part::Node(Node::Word(Word { text: word.into(), weights, prefix })));
+            NormalizedToken::Nothing => {}
+            NormalizedToken::StopWord => missing = missing.saturating_add(u16::from(!is_first)),
+            NormalizedToken::Lexeme(word) if word.is_empty() || word.len() > WORD_MAX => {}
+            NormalizedToken::Lexeme(word) => {
+                (0..std::mem::take(&mut missing)).for_each(|_| add(Subquery::StopWordsOnly(0)));
+                add(Subquery::Node(Node::Word(Word { text: word.into(), weights, prefix })));
                 is_first = false;
             }
         }
     }
-    whole.unwrap_or(Part::Gone(0))
+    whole.unwrap_or(Subquery::StopWordsOnly(0))
 }
 
 impl TsQuery {
@@ -247,7 +248,7 @@ impl TsQuery {
     /// 42601 for invalid syntax.
     pub fn with_operators(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
         operators(text, &mut |word, weights, prefix| {
-            Ok(lexemes(configuration, word, Between::Phrase(1), (weights, prefix)))
+            Ok(lexemes(configuration, word, JoinOperator::Phrase(1), (weights, prefix)))
         })
     }
 
@@ -256,7 +257,7 @@ impl TsQuery {
     /// # Errors
     /// None. It returns a `Result` to have the same signature as the other parsers.
     pub fn plain(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
-        lexemes(configuration, text, Between::All, (0, false)).finish()
+        lexemes(configuration, text, JoinOperator::All, (0, false)).finish()
     }
 
     /// Implements `phraseto_tsquery`, which joins all words into a phrase.
@@ -264,7 +265,7 @@ impl TsQuery {
     /// # Errors
     /// None. It returns a `Result` to have the same signature as the other parsers.
     pub fn phrase(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
-        lexemes(configuration, text, Between::Phrase(1), (0, false)).finish()
+        lexemes(configuration, text, JoinOperator::Phrase(1), (0, false)).finish()
     }
 
     /// Implements `websearch_to_tsquery`: words, `"phrases"`, `or`, and `-` for NOT. It never raises a syntax error.
@@ -272,13 +273,13 @@ impl TsQuery {
     /// # Errors
     /// 54001 for too many NOT operators.
     pub fn web(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
-        let (mut any, mut all): (Option<Part>, Option<Part>) = (None, None);
+        let (mut any, mut all): (Option<Subquery>, Option<Subquery>) = (None, None);
         let mut rest = text;
         let ignored = |c: char| c.is_whitespace() || matches!(c, '!' | '&' | '|' | '(' | ')');
         loop {
             rest = rest.trim_start_matches(ignored);
-            if let Some(behind) = all.as_ref().and_then(|_| behind_or(rest)) {
-                any = join(any, Between::Any, all.take());
+            if let Some(behind) = all.as_ref().and_then(|_| strip_or_keyword(rest)) {
+                any = join(any, JoinOperator::Any, all.take());
                 rest = behind;
                 continue;
             }
@@ -298,15 +299,15 @@ impl TsQuery {
             if nots > LEVELS_MAX {
                 return Err(too_deep());
             }
-            let mut part = lexemes(configuration, own, Between::Phrase(1), (0, false));
-            (0..nots).for_each(|_| part = std::mem::replace(&mut part, Part::Gone(0)).negated());
-            all = join(all, Between::All, Some(part));
+            let mut part = lexemes(configuration, own, JoinOperator::Phrase(1), (0, false));
+            (0..nots).for_each(|_| part = std::mem::replace(&mut part, Subquery::StopWordsOnly(0)).negated());
+            all = join(all, JoinOperator::All, Some(part));
         }
-        join(any, Between::Any, all).unwrap_or(Part::Gone(0)).finish()
+        join(any, JoinOperator::Any, all).unwrap_or(Subquery::StopWordsOnly(0)).finish()
     }
 }
 
-fn join(left: Option<Part>, between: Between, right: Option<Part>) -> Option<Part> {
+fn join(left: Option<Subquery>, between: JoinOperator, right: Option<Subquery>) -> Option<Subquery> {
     match (left, right) {
         (Some(left), Some(right)) => Some(left.joined(between, right)),
         (left, right) => left.or(right),
@@ -314,7 +315,7 @@ fn join(left: Option<Part>, between: Between, right: Option<Part>) -> Option<Par
 }
 
 /// If `text` starts with the keyword `or` and another word follows, returns the text after the keyword.
-fn behind_or(text: &str) -> Option<&str> {
+fn strip_or_keyword(text: &str) -> Option<&str> {
     let word = text.get(..2).filter(|word| word.eq_ignore_ascii_case("or"))?;
     let behind = &text[word.len()..];
     let is_word = behind.starts_with(|c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | '/'));

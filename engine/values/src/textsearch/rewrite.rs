@@ -26,7 +26,7 @@ enum Tree {
     Word(i32, Word),
     Operation(Operator, u16, Vec<Tree>),
     /// A substituted subquery, which is not searched again.
-    Put(Node),
+    Substituted(Node),
 }
 
 /// Computes PostgreSQL's legacy CRC-32 of a word, which uses the reflected table with the non-reflected algorithm.
@@ -88,7 +88,7 @@ impl Tree {
     fn into_node(self) -> Option<Node> {
         let (operator, distance, operands) = match self {
             Tree::Word(_, word) => return Some(Node::Word(word)),
-            Tree::Put(node) => return Some(node),
+            Tree::Substituted(node) => return Some(node),
             Tree::Operation(operator, distance, operands) => (operator, distance, operands),
         };
         let mut nodes: Vec<Node> = operands.into_iter().filter_map(Tree::into_node).collect();
@@ -125,7 +125,7 @@ impl Rule<'_> {
     fn apply(&mut self, tree: Tree) -> SqlResult<Option<Tree>> {
         if tree.compare(&self.target).is_eq() {
             self.count()?;
-            return Ok(self.substitute.as_ref().map(|(node, _)| Tree::Put(Node::clone(node))));
+            return Ok(self.substitute.as_ref().map(|(node, _)| Tree::Substituted(Node::clone(node))));
         }
         let Tree::Operation(operator, distance, mut operands) = tree else { return Ok(Some(tree)) };
         if let Some(others) = self.beside_target(operator, &operands) {
@@ -133,7 +133,7 @@ impl Rule<'_> {
             operands = others;
             if let Some((_, sorted)) = &self.substitute {
                 let at = operands.partition_point(|operand| operand.compare(sorted).is_le());
-                operands.splice(at..at, sorted.clone().into_node().map(Tree::Put));
+                operands.splice(at..at, sorted.clone().into_node().map(Tree::Substituted));
             }
         }
         let mut left = Vec::with_capacity(operands.len());

@@ -4,34 +4,34 @@ use std::cmp::Ordering;
 
 use bytes::{BufMut, BytesMut};
 
-use super::configuration::{Configuration, Indexed};
+use super::configuration::{Configuration, NormalizedToken};
 use super::lexer::Tokens;
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The maximum word position. All later words get this position.
-pub(super) const PLACE_MAX: u16 = (1 << 14) - 1;
+pub(super) const POSITION_MAX: u16 = (1 << 14) - 1;
 /// The maximum number of positions per lexeme. Later positions are dropped.
-const PLACES_MAX: usize = 256;
+const POSITIONS_PER_LEXEME_MAX: usize = 256;
 /// The maximum size of a lexeme in bytes. `WORDS_MAX` limits the total for a tsvector.
 pub(super) const WORD_MAX: usize = 2046;
 const WORDS_MAX: usize = (1 << 20) - 1;
 
 /// A lexeme position and its weight, from 0 (`D`) to 3 (`A`), packed like PostgreSQL's `WordEntryPos`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Place(u16);
+pub struct LexemePosition(u16);
 
-impl Place {
+impl LexemePosition {
     /// Creates a position from a 1-based word number, capped at the maximum, and a weight.
     #[must_use]
-    pub fn new(at: usize, weight: u8) -> Place {
-        let at = u16::try_from(at).unwrap_or(PLACE_MAX).min(PLACE_MAX);
-        Place(u16::from(weight) << 14 | at)
+    pub fn new(at: usize, weight: u8) -> LexemePosition {
+        let at = u16::try_from(at).unwrap_or(POSITION_MAX).min(POSITION_MAX);
+        LexemePosition(u16::from(weight) << 14 | at)
     }
 
     /// Returns the 1-based word position.
     #[must_use]
     pub fn at(self) -> u16 {
-        self.0 & PLACE_MAX
+        self.0 & POSITION_MAX
     }
 
     /// Returns the weight, from 0 (`D`) to 3 (`A`).
@@ -46,7 +46,7 @@ impl Place {
 pub struct Lexeme {
     pub word: Box<str>,
     /// The positions in ascending order. Empty in a stripped tsvector.
-    pub places: Vec<Place>,
+    pub places: Vec<LexemePosition>,
 }
 
 /// A `tsvector` value. Its lexemes are unique and sorted bytewise.
@@ -74,7 +74,7 @@ impl TsVector {
             // If a position occurs with several weights, the highest wins.
             lexeme.places.sort_by_key(|place| (place.at(), 3 - place.weight()));
             lexeme.places.dedup_by_key(|place| place.at());
-            lexeme.places.truncate(PLACES_MAX);
+            lexeme.places.truncate(POSITIONS_PER_LEXEME_MAX);
             if lexeme.word.len() > WORD_MAX {
                 let (len, most) = (lexeme.word.len(), WORD_MAX);
                 return Err(too_long(format!("word is too long ({len} bytes, max {most} bytes)")));
@@ -97,12 +97,12 @@ impl TsVector {
     ) {
         for token in Tokens::new(document) {
             match configuration.index(token.kind, token.text) {
-                Indexed::Nothing => {}
-                Indexed::StopWord => *offset += 1,
-                Indexed::Lexeme(word) => {
+                NormalizedToken::Nothing => {}
+                NormalizedToken::StopWord => *offset += 1,
+                NormalizedToken::Lexeme(word) => {
                     *offset += 1;
                     if !word.is_empty() && word.len() <= WORD_MAX {
-                        out.push(Lexeme { word: word.into(), places: vec![Place::new(*offset, 0)] });
+                        out.push(Lexeme { word: word.into(), places: vec![LexemePosition::new(*offset, 0)] });
                     }
                 }
             }
@@ -203,7 +203,8 @@ impl TsVector {
             let word = std::str::from_utf8(&rest[..end]).ok()?;
             let (places, behind) = rest[end + 1..].split_first_chunk()?;
             let (places, behind) = behind.split_at_checked(2 * usize::from(u16::from_be_bytes(*places)))?;
-            let places = places.chunks_exact(2).map(|raw| Place(u16::from_be_bytes([raw[0], raw[1]])));
+            let places =
+                places.chunks_exact(2).map(|raw| LexemePosition(u16::from_be_bytes([raw[0], raw[1]])));
             lexemes.push(Lexeme { word: word.into(), places: places.collect() });
             rest = behind;
         }
@@ -242,7 +243,7 @@ impl TsVector {
     }
 
     /// Returns a copy in which `places` supplies the positions of each lexeme.
-    pub fn with_places(&self, places: impl Fn(&Lexeme) -> Vec<Place>) -> TsVector {
+    pub fn with_places(&self, places: impl Fn(&Lexeme) -> Vec<LexemePosition>) -> TsVector {
         let change = |lexeme: &Lexeme| Lexeme { word: lexeme.word.clone(), places: places(lexeme) };
         TsVector { lexemes: self.lexemes.iter().map(change).collect() }
     }
@@ -259,7 +260,8 @@ impl TsVector {
     pub fn followed_by(&self, next: &TsVector) -> SqlResult<TsVector> {
         let last = self.lexemes.iter().flat_map(|lexeme| lexeme.places.last()).map(|place| place.at()).max();
         let offset = usize::from(last.unwrap_or_default());
-        let moved = |place: &Place| Place::new(usize::from(place.at()) + offset, place.weight());
+        let moved =
+            |place: &LexemePosition| LexemePosition::new(usize::from(place.at()) + offset, place.weight());
         let next = next.with_places(|lexeme| lexeme.places.iter().map(moved).collect());
         TsVector::new(self.lexemes.iter().cloned().chain(next.lexemes).collect())
     }
@@ -316,7 +318,7 @@ pub(super) fn write_word(word: &str, out: &mut String) {
 
 /// Parses a position list such as `1A,2`, and returns the remaining input. The error is true for position 0, and false for a
 /// syntax error.
-fn read_places<'t>(text: &'t str, places: &mut Vec<Place>) -> Result<&'t str, bool> {
+fn read_places<'t>(text: &'t str, places: &mut Vec<LexemePosition>) -> Result<&'t str, bool> {
     let mut rest = text;
     loop {
         let len = rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len());
@@ -336,7 +338,7 @@ fn read_places<'t>(text: &'t str, places: &mut Vec<Place>) -> Result<&'t str, bo
             _ => 4,
         };
         rest = if weight == 4 { rest } else { &rest[1..] };
-        places.push(Place::new(at, weight % 4));
+        places.push(LexemePosition::new(at, weight % 4));
         match rest.strip_prefix(',') {
             Some(next) => rest = next,
             None => return Ok(rest),
@@ -385,7 +387,7 @@ mod tests {
     proptest! {
         #[test]
         fn vectors_come_back(words in prop::collection::vec(("[a-c'\\\\ ü:]{1,3}", prop::collection::vec((1..99usize, 0..4u8), 0..4)), 0..6)) {
-            let places = |places: &[(usize, u8)]| places.iter().map(|(at, weight)| Place::new(*at, *weight)).collect();
+            let places = |places: &[(usize, u8)]| places.iter().map(|(at, weight)| LexemePosition::new(*at, *weight)).collect();
             let lexemes = words.iter().map(|(word, at)| Lexeme { word: word.as_str().into(), places: places(at) });
             let vector = TsVector::new(lexemes.collect()).unwrap();
             prop_assert_eq!(TsVector::parse(&shown(&vector)).unwrap(), vector.clone());

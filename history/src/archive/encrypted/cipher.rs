@@ -20,10 +20,10 @@ use zeroize::Zeroizing;
 use super::VolumeKey;
 
 /// The magic and version at the start of every encrypted object.
-const BEGINS: [u8; 8] = *b"SXA1\x01\0\0\0";
+const MAGIC_AND_VERSION: [u8; 8] = *b"SXA1\x01\0\0\0";
 const SALT: usize = 32;
 /// The size in bytes of the header that precedes the first piece.
-pub(super) const HEADER: usize = BEGINS.len() + SALT;
+pub(super) const HEADER: usize = MAGIC_AND_VERSION.len() + SALT;
 /// The number of plaintext bytes that are encrypted as one unit.
 pub(super) const PIECE: usize = 4096;
 const TAG: usize = 16;
@@ -32,7 +32,7 @@ const END: u8 = 0x80;
 
 /// Whether `stored` starts with the magic of an encrypted object. No unencrypted document or text object does.
 pub(super) fn is_encrypted(stored: &[u8]) -> bool {
-    stored.starts_with(&BEGINS)
+    stored.starts_with(&MAGIC_AND_VERSION)
 }
 
 /// Returns the encrypted size of an object with `plain` bytes of plaintext.
@@ -41,7 +41,7 @@ pub(super) fn stored_bytes(plain: usize) -> usize {
 }
 
 /// Returns the numbers of the pieces that cover a plaintext byte range, and their byte range in the stored object.
-pub(super) fn places(range: &Range<u64>) -> (Range<u64>, Range<u64>) {
+pub(super) fn piece_ranges(range: &Range<u64>) -> (Range<u64>, Range<u64>) {
     let pieces = range.start / PIECE as u64..range.end.div_ceil(PIECE as u64);
     let at = |piece: u64| piece.saturating_mul((PIECE + TAG) as u64).saturating_add(HEADER as u64);
     (pieces.clone(), at(pieces.start)..at(pieces.end))
@@ -52,8 +52,8 @@ pub(super) struct ObjectCipher(LessSafeKey);
 
 impl ObjectCipher {
     /// Returns the cipher for the object with this header, or `None` if the object is not encrypted.
-    pub(super) fn of(header: &[u8], key: &VolumeKey, object: &str) -> Option<ObjectCipher> {
-        let salt = header.strip_prefix(&BEGINS)?.first_chunk::<SALT>()?;
+    pub(super) fn from_header(header: &[u8], key: &VolumeKey, object: &str) -> Option<ObjectCipher> {
+        let salt = header.strip_prefix(&MAGIC_AND_VERSION)?.first_chunk::<SALT>()?;
         Some(ObjectCipher::new(key, salt, object))
     }
 
@@ -79,7 +79,7 @@ impl ObjectCipher {
     }
 
     /// Decrypts a whole object.
-    pub(super) fn open_whole(&self, stored: &[u8]) -> Option<Vec<u8>> {
+    pub(super) fn decrypt_object(&self, stored: &[u8]) -> Option<Vec<u8>> {
         let mut plain = self.open(0, stored.get(HEADER..)?)?;
         let end = plain.iter().rposition(|byte| *byte != 0).filter(|end| plain[*end] == END)?;
         plain.truncate(end);
@@ -94,7 +94,7 @@ fn nonce(piece: u64) -> Nonce {
 }
 
 /// The state of an object's incremental encryption.
-pub(super) struct Sealing {
+pub(super) struct ObjectEncryptor {
     cipher: ObjectCipher,
     /// The number of the next piece.
     next: u64,
@@ -102,14 +102,18 @@ pub(super) struct Sealing {
     rest: Vec<u8>,
 }
 
-impl Sealing {
+impl ObjectEncryptor {
     /// Starts an object: derives a unique key from a random salt and appends the header to `out`.
-    pub(super) fn begin(key: &VolumeKey, object: &str, out: &mut Vec<u8>) -> Sealing {
+    pub(super) fn begin(key: &VolumeKey, object: &str, out: &mut Vec<u8>) -> ObjectEncryptor {
         let mut salt = [0; SALT];
         aws_lc_rs::rand::fill(&mut salt).expect("the system gives random bytes from its start on");
-        out.extend_from_slice(&BEGINS);
+        out.extend_from_slice(&MAGIC_AND_VERSION);
         out.extend_from_slice(&salt);
-        Sealing { cipher: ObjectCipher::new(key, &salt, object), next: 0, rest: Vec::with_capacity(PIECE) }
+        ObjectEncryptor {
+            cipher: ObjectCipher::new(key, &salt, object),
+            next: 0,
+            rest: Vec::with_capacity(PIECE),
+        }
     }
 
     /// Adds plaintext, and appends each completed piece to `out` in encrypted form.

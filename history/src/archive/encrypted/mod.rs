@@ -28,7 +28,7 @@ use sextant_redo::{ClusterId, VolumeId};
 
 use super::{Answer, Archive, ArchiveError, Listing, Upload};
 use crate::name::{volume_folder, volume_of};
-use cipher::{HEADER, ObjectCipher, Sealing, places};
+use cipher::{HEADER, ObjectCipher, ObjectEncryptor, piece_ranges};
 use upload::EncryptedUpload;
 use volume_key::VolumeKey;
 pub use volume_key::{ArchiveKey, change_key};
@@ -85,7 +85,7 @@ impl EncryptedArchive {
 
     async fn read_part(&self, object: &str, range: Range<u64>) -> Result<Bytes, ArchiveError> {
         let Some(key) = self.key_of(object).await? else { return self.inner.read(object, range).await };
-        let (pieces, stored) = places(&range);
+        let (pieces, stored) = piece_ranges(&range);
         let known = self.objects.borrow().get(object).cloned();
         let (cipher, read) = match known {
             Some(None) => (None, None),
@@ -94,7 +94,7 @@ impl EncryptedArchive {
                 // Read the header and the pieces concurrently, because each request to a cloud object store is slow.
                 let header = self.inner.read(object, 0..HEADER as u64);
                 let (header, read) = join(header, self.inner.read(object, stored)).await;
-                (self.note(object, ObjectCipher::of(&header?, &key, object)), Some(read))
+                (self.note(object, ObjectCipher::from_header(&header?, &key, object)), Some(read))
             }
         };
         let (Some(cipher), Some(read)) = (cipher, read) else { return self.inner.read(object, range).await };
@@ -127,7 +127,8 @@ impl EncryptedArchive {
             key => key,
         };
         let key = key.ok_or_else(|| ArchiveError::KeyGone { folder: volume_folder(volume.0, volume.1) })?;
-        let plain = ObjectCipher::of(&stored, &key, object).and_then(|cipher| cipher.open_whole(&stored));
+        let plain = ObjectCipher::from_header(&stored, &key, object)
+            .and_then(|cipher| cipher.decrypt_object(&stored));
         plain.map(Bytes::from).ok_or_else(|| damaged(object))
     }
 
@@ -136,7 +137,7 @@ impl EncryptedArchive {
         let key = if bytes.is_empty() { None } else { self.key_of(object).await? };
         let Some(key) = key else { return self.inner.create(object, bytes).await };
         let mut stored = Vec::with_capacity(cipher::stored_bytes(bytes.len()));
-        let mut sealing = Sealing::begin(&key, object, &mut stored);
+        let mut sealing = ObjectEncryptor::begin(&key, object, &mut stored);
         sealing.push(&bytes, &mut stored);
         sealing.end(&mut stored);
         self.inner.create(object, Bytes::from(stored)).await

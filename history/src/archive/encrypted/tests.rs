@@ -3,7 +3,7 @@
 use super::*;
 use crate::archive::{Fault, MemoryArchive, Operation, PART};
 use crate::list::{List, newest, publish};
-use crate::retention::{keep, kept};
+use crate::retention::{keep, retention_marks};
 use crate::survey::verify;
 use crate::testing::{Random, Volume as Model, archive_runs, block_on, group};
 
@@ -98,7 +98,7 @@ fn a_volume_that_becomes_encrypted_keeps_its_past_and_is_never_plain_again() {
             let reader = with(&archive, keys);
             let verified = verify(&reader, group()).await.expect("readable").expect("it has a list");
             assert!(verified.faults.is_empty() && verified.pages > 0, "{verified:?}");
-            assert_eq!(kept(&reader, volume()).await.expect("readable")[0].why, "the marmot");
+            assert_eq!(retention_marks(&reader, volume()).await.expect("readable")[0].why, "the marmot");
         }
         let refused = async |keys: &[u8]| {
             newest::<List>(&with(&archive, keys), &group()).await.expect_err("it is encrypted").to_string()

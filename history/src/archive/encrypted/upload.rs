@@ -3,12 +3,12 @@
 use bytes::Bytes;
 
 use super::VolumeKey;
-use super::cipher::Sealing;
+use super::cipher::ObjectEncryptor;
 use crate::archive::{Answer, ArchiveError, PART, Upload};
 
 pub(super) struct EncryptedUpload<'a> {
     upload: Box<dyn Upload + 'a>,
-    sealing: Sealing,
+    sealing: ObjectEncryptor,
     /// Encrypted bytes that have not been sent yet.
     ready: Vec<u8>,
 }
@@ -16,7 +16,7 @@ pub(super) struct EncryptedUpload<'a> {
 impl<'a> EncryptedUpload<'a> {
     pub(super) fn new(upload: Box<dyn Upload + 'a>, key: &VolumeKey, object: &str) -> EncryptedUpload<'a> {
         let mut ready = Vec::new();
-        let sealing = Sealing::begin(key, object, &mut ready);
+        let sealing = ObjectEncryptor::begin(key, object, &mut ready);
         EncryptedUpload { upload, sealing, ready }
     }
 

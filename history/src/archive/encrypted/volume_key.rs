@@ -78,7 +78,7 @@ impl VolumeKey {
         let mut bytes = Zeroizing::new([0; BYTES]);
         aws_lc_rs::rand::fill(&mut *bytes).expect("the system gives random bytes from its start on");
         let key = VolumeKey(Rc::new(bytes));
-        if publish(archive, &volume, 1, &first.wrap(&key)).await.map_err(of_archive)? {
+        if publish(archive, &volume, 1, &first.wrap(&key)).await.map_err(to_archive_error)? {
             return Ok(key);
         }
         // Another node stored a key first, so use that key.
@@ -98,7 +98,7 @@ async fn newest_key(
         }
         found => found,
     };
-    found.map_err(of_archive)
+    found.map_err(to_archive_error)
 }
 
 fn open(wrapped: &WrappedKey, volume: Volume, keys: &[ArchiveKey]) -> Result<VolumeKey, ArchiveError> {
@@ -114,7 +114,7 @@ fn open(wrapped: &WrappedKey, volume: Volume, keys: &[ArchiveKey]) -> Result<Vol
     }
 }
 
-fn of_archive(error: DocumentError) -> ArchiveError {
+fn to_archive_error(error: DocumentError) -> ArchiveError {
     match error {
         DocumentError::Archive(error) => error,
         DocumentError::Document { object, fault } => ArchiveError::Damaged { object, why: fault.to_string() },
@@ -132,7 +132,7 @@ pub async fn change_key(
     loop {
         let Some(Newest { number, document }) = newest_key(archive, volume).await? else { return Ok(false) };
         let wrapped = new.wrap(&open(&document, volume, old)?);
-        if publish(archive, &volume, number + 1, &wrapped).await.map_err(of_archive)? {
+        if publish(archive, &volume, number + 1, &wrapped).await.map_err(to_archive_error)? {
             let folder = volume_folder(volume.0, volume.1);
             archive.delete(&format!("{folder}/{}", ObjectName::Key { number })).await?;
             return Ok(true);

@@ -23,7 +23,7 @@ pub(super) fn command(name: &str, lsn: u64, alive: BTreeSet<NodeId>) -> Command 
 }
 
 /// Redirects a name swap to two existing volumes, usually at their current epochs.
-pub(super) fn aim(state: &MetaState, command: &mut Command) {
+pub(super) fn target_existing_volumes(state: &MetaState, command: &mut Command) {
     let Command::ExchangeNames { a, b } = command else { return };
     for known in [a, b] {
         let at = known.0.0 as usize % (state.volumes.len() + 1);

@@ -5,7 +5,7 @@ use super::*;
 const AT: PgId = PgId(0);
 
 /// Redirects a `CopyGone` command to a former member of a group, usually at the current membership epoch.
-pub(super) fn aim(state: &MetaState, command: &mut Command) {
+pub(super) fn target_former_member(state: &MetaState, command: &mut Command) {
     let Command::CopyGone { volume, pg, membership, node } = command else { return };
     let Ok(group) = state.group((*volume, *pg)) else { return };
     if node.0 % 5 > 0 {

@@ -3,7 +3,7 @@
 use sextant_redo::Lsn;
 
 use super::*;
-use crate::region::{Left, RegionChange, Upstream};
+use crate::region::{FormerUpstream, RegionChange, Upstream};
 
 fn upstream(cluster: u128, begins: Option<u64>) -> Upstream {
     Upstream {
@@ -54,7 +54,7 @@ fn a_copy_follows_until_its_engine_says_where_it_left() {
     let asked = change(&mut state, index + 4, made.id, RegionChange::Promote).unwrap();
     assert!(asked.region.follows.is_some_and(|follows| follows.ends), "the engine has to agree");
     let left = change(&mut state, index + 5, made.id, leave(epoch)).unwrap().region;
-    let here = Left { cluster: ClusterId(9), volume: VolumeId(5), lsn: Lsn(900) };
+    let here = FormerUpstream { cluster: ClusterId(9), volume: VolumeId(5), lsn: Lsn(900) };
     assert_eq!((left.follows, left.left), (None, Some(here)));
     assert!(change(&mut state, index + 6, made.id, RegionChange::Promote).is_ok(), "it is done");
 }

@@ -5,7 +5,7 @@ use super::*;
 const AT: PgId = PgId(0);
 
 /// Redirects a replacement command to existing members and replacements in progress, usually at the current membership epoch.
-pub(super) fn aim(state: &MetaState, command: &mut Command) {
+pub(super) fn target_existing_members(state: &MetaState, command: &mut Command) {
     let (Command::BeginReplacement { volume, pg, .. }
     | Command::MarkHydrated { volume, pg, .. }
     | Command::FinishReplacement { volume, pg, .. }

@@ -23,9 +23,9 @@ use sextant_redo::{Lsn, PageId, SegmentKind, TruncationRange, VolumeEpoch};
 use super::{Copying, Segment};
 
 /// The gossip interval for a segment that is, or appears to be, missing data.
-pub const SOON: Duration = Duration::from_millis(100);
+pub const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
 /// The gossip interval for an up-to-date full segment.
-pub const WELL: Duration = Duration::from_secs(2);
+pub const HEALTHY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Up to this many idle segments of a node each gossip once per [`WELL`] interval. If there are more, they share the same total
 /// rate.
@@ -34,11 +34,11 @@ const QUIET_COPIES: usize = 32;
 const AGREEING_PEERS: usize = 2;
 
 /// The gossip interval for an up-to-date tail segment. The replies determine how much log it may discard.
-pub const TAIL_WELL: Duration = Duration::from_millis(500);
+pub const TAIL_HEALTHY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The local segment's state, as gossip compares it with a peer's.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Standing {
+pub struct LocalState {
     /// Whether this is a full or a tail segment.
     pub kind: SegmentKind,
     /// The state that this segment reports to peers.
@@ -53,14 +53,14 @@ pub struct Standing {
     pub holes: usize,
 }
 
-impl Standing {
+impl LocalState {
     /// Captures the current state of `segment`.
     #[must_use]
-    pub fn of(segment: &Segment) -> Standing {
+    pub fn of(segment: &Segment) -> LocalState {
         let (state, copying) = (segment.state(), segment.copying());
         let reach = copying.map_or(state.scl, |copying| segment.chain().coverage().reaches(copying.point));
         let holes = segment.chain().coverage().holes();
-        Standing { kind: segment.kind(), state, cleared: segment.is_cleared(), copying, reach, holes }
+        LocalState { kind: segment.kind(), state, cleared: segment.is_cleared(), copying, reach, holes }
     }
 
     /// Whether the segment is known to be missing log, pages or the current truncation range.
@@ -109,7 +109,7 @@ fn newest(list: &[TruncationRange]) -> VolumeEpoch {
     list.last().map_or(VolumeEpoch::default(), |range| range.epoch)
 }
 
-fn compare(mine: &Standing, theirs: &SegmentState) -> Comparison {
+fn compare(mine: &LocalState, theirs: &SegmentState) -> Comparison {
     let (ours, peers) = (mine.state.epochs, theirs.epochs);
     let both =
         Epochs { volume: ours.volume.max(peers.volume), membership: ours.membership.max(peers.membership) };
@@ -164,20 +164,20 @@ impl Gossip {
 
     /// Whether it is time to contact a peer. The interval is shorter while data is, or appears to be, missing.
     #[must_use]
-    pub fn is_due(&self, now: Duration, mine: &Standing) -> bool {
+    pub fn is_due(&self, now: Duration, mine: &LocalState) -> bool {
         let wanting = mine.is_wanting() || self.ahead > mine.reach;
-        let well = if mine.kind.is_full() { WELL } else { TAIL_WELL };
-        let interval = self.pause.max(if wanting { SOON } else { well });
+        let well = if mine.kind.is_full() { HEALTHY_INTERVAL } else { TAIL_HEALTHY_INTERVAL };
+        let interval = self.pause.max(if wanting { CATCH_UP_INTERVAL } else { well });
         self.asked.is_none_or(|asked| now >= asked + interval)
     }
 
     /// Whether a due exchange can be postponed on a node with `copies` segments, because this segment has not changed since its
     /// peers agreed with it.
     #[must_use]
-    pub fn can_wait(&self, now: Duration, mine: &Standing, copies: usize) -> bool {
+    pub fn can_wait(&self, now: Duration, mine: &LocalState, copies: usize) -> bool {
         let (peers, epochs, scl) = self.agreed;
         let is_quiet = peers >= AGREEING_PEERS && (epochs, scl) == (mine.state.epochs, mine.state.scl);
-        let interval = WELL * u32::try_from(copies / QUIET_COPIES).unwrap_or(u32::MAX);
+        let interval = HEALTHY_INTERVAL * u32::try_from(copies / QUIET_COPIES).unwrap_or(u32::MAX);
         is_quiet
             && mine.kind.is_full()
             && !mine.is_wanting()
@@ -193,7 +193,7 @@ impl Gossip {
     /// Chooses the next step after a peer of kind `peer` reported the state `theirs`. `peers` is the number of peers.
     pub fn on_state(
         &mut self,
-        mine: &Standing,
+        mine: &LocalState,
         theirs: &SegmentState,
         peer: SegmentKind,
         peers: usize,
@@ -252,7 +252,7 @@ impl Gossip {
 
     /// Handles a peer that is not ahead, or cannot be compared now. Such replies are counted while some peer is known to be ahead.
     /// If a full round finds no peer ahead, the segment stops trying to catch up to that LSN.
-    fn offered_nothing(&mut self, mine: &Standing, peers: usize) {
+    fn offered_nothing(&mut self, mine: &LocalState, peers: usize) {
         self.in_vain += 1;
         if self.ahead <= mine.reach || (self.in_vain >= peers && !self.log_gone) {
             self.ahead = Lsn::ZERO;
@@ -261,7 +261,7 @@ impl Gossip {
     }
 
     /// Returns the next step of the page copy in progress, or `otherwise` if log should be fetched next or the peer has no pages.
-    fn copy_on(&self, mine: &Standing, peer: SegmentKind, otherwise: Step) -> Step {
+    fn copy_on(&self, mine: &LocalState, peer: SegmentKind, otherwise: Step) -> Step {
         match mine.copying.filter(|_| peer.is_full()) {
             Some(Copying { point, next }) if self.pages_next || otherwise == Step::Rest => {
                 Step::Copy { at: point, from: next }

@@ -12,8 +12,8 @@ use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError, SegmentSt
 use sextant_redo::{Batch, BatchHeader, Lsn, PageId, SegmentKind, TruncationRange, VolumeEpoch};
 
 use super::super::*;
-use super::{Gossip, SOON, Standing, Step, WELL};
-use crate::testing::{NOBODY, SEGMENT, Writer, create, epochs};
+use super::{CATCH_UP_INTERVAL, Gossip, HEALTHY_INTERVAL, LocalState, Step};
+use crate::testing::{DUMMY_TICKET, SEGMENT, Writer, create, epochs};
 
 const COPIES: usize = 6;
 const QUORUM: usize = 4;
@@ -38,7 +38,7 @@ impl Copy {
 
     fn send(&mut self, request: Request) -> Reply {
         let mut actions = Vec::new();
-        self.store.on_request(NOBODY, request, &mut actions);
+        self.store.on_request(DUMMY_TICKET, request, &mut actions);
         let mut replies = actions.into_iter().map(|action| match action {
             Action::Write(entry, answer) => {
                 if let Some(entry) = entry {
@@ -177,7 +177,7 @@ impl World {
 
     /// Lets one segment gossip with one peer. Fetched log may be delayed. Returns true if there was something to do.
     fn gossip(&mut self, copy: usize, peer: usize, at_once: bool) -> bool {
-        let mine = Standing::of(self.copies[copy].segment());
+        let mine = LocalState::of(self.copies[copy].segment());
         let asked = mine.state.epochs;
         let step = match self.copies[peer].send(Request::Gossip { segment: SEGMENT, epochs: asked }) {
             Reply::State(theirs) => {
@@ -377,7 +377,7 @@ fn an_older_list_is_not_taken_under_a_newer_epoch() {
     let ranges = vec![range(2, 0, 100)];
     copies[1].send(Request::Truncate { segment: SEGMENT, epochs: epochs(2), ranges: ranges.clone() });
     let ask = |copies: &mut [Copy; 2]| {
-        let mine = Standing::of(copies[0].segment());
+        let mine = LocalState::of(copies[0].segment());
         let theirs = copies[1].state();
         copies[0].gossip.on_state(&mine, &theirs, SegmentKind::Full, 1)
     };
@@ -400,7 +400,7 @@ fn a_peer_that_cannot_give_its_pages_is_not_the_only_one_asked() {
         log_start: Lsn(log_start),
         truncations: Vec::new(),
     };
-    let mine = Standing {
+    let mine = LocalState {
         kind: SegmentKind::Full,
         state: state(10, 0),
         cleared: true,
@@ -434,9 +434,9 @@ fn told(scl: u64, log_start: u64) -> SegmentState {
     }
 }
 
-fn standing(kind: SegmentKind, scl: u64) -> Standing {
+fn standing(kind: SegmentKind, scl: u64) -> LocalState {
     let state = told(scl, 0);
-    Standing { kind, reach: state.scl, state, cleared: true, copying: None, holes: 0 }
+    LocalState { kind, reach: state.scl, state, cleared: true, copying: None, holes: 0 }
 }
 
 /// Three of five peers are not ahead and two have discarded the needed log. The page copy starts after one full round.
@@ -486,14 +486,14 @@ fn whoever_got_a_part_goes_on_asking_soon() {
     gossip.on_progress(Duration::ZERO, Duration::ZERO);
     assert_eq!(step(&mut gossip, 20, &told(20, 0)), Step::Rest);
     gossip.on_rest(Duration::ZERO);
-    assert!(gossip.is_due(SOON, &standing(SegmentKind::Full, 20)));
+    assert!(gossip.is_due(CATCH_UP_INTERVAL, &standing(SegmentKind::Full, 20)));
     // The peer that was ahead has left. After one round without it, the segment stops trying to catch up.
     for _ in 0..5 {
         assert_eq!(step(&mut gossip, 20, &told(20, 0)), Step::Rest);
     }
     gossip.on_rest(Duration::ZERO);
-    assert!(!gossip.is_due(SOON, &standing(SegmentKind::Full, 20)));
-    assert!(gossip.is_due(WELL, &standing(SegmentKind::Full, 20)));
+    assert!(!gossip.is_due(CATCH_UP_INTERVAL, &standing(SegmentKind::Full, 20)));
+    assert!(gossip.is_due(HEALTHY_INTERVAL, &standing(SegmentKind::Full, 20)));
 }
 
 /// With three full peers and two tails, none of which has the log, pages are requested only from full peers. A tail requests none.
@@ -518,17 +518,24 @@ fn pages_come_from_full_segments_only() {
 #[test]
 fn a_copy_that_its_peers_agree_with_asks_seldom_on_a_node_with_many() {
     let id = sextant_redo::SegmentId { volume: sextant_redo::VolumeId(1), pg: sextant_redo::PgId(0) };
-    let mine = Standing::of(&Segment::create(id, Epochs::default(), SegmentKind::Full));
+    let mine = LocalState::of(&Segment::create(id, Epochs::default(), SegmentKind::Full));
     let mut gossip = Gossip::new(0);
     let mut ask = |theirs: &SegmentState| {
         gossip.on_state(&mine, theirs, SegmentKind::Full, 5);
         gossip.on_rest(Duration::ZERO);
         gossip.clone()
     };
-    assert!(!ask(&mine.state).can_wait(WELL, &mine, 3200), "one peer may lack the same log");
+    assert!(!ask(&mine.state).can_wait(HEALTHY_INTERVAL, &mine, 3200), "one peer may lack the same log");
     let agreed = ask(&mine.state);
-    assert!(agreed.can_wait(WELL, &mine, 3200));
-    assert!(!agreed.can_wait(WELL, &mine, 10) && !agreed.can_wait(WELL * 100, &mine, 3200));
-    assert!(!agreed.can_wait(WELL, &Standing { holes: 1, ..mine.clone() }, 3200));
-    assert!(!ask(&SegmentState { scl: Lsn(9), ..mine.state.clone() }).can_wait(WELL, &mine, 3200));
+    assert!(agreed.can_wait(HEALTHY_INTERVAL, &mine, 3200));
+    assert!(
+        !agreed.can_wait(HEALTHY_INTERVAL, &mine, 10)
+            && !agreed.can_wait(HEALTHY_INTERVAL * 100, &mine, 3200)
+    );
+    assert!(!agreed.can_wait(HEALTHY_INTERVAL, &LocalState { holes: 1, ..mine.clone() }, 3200));
+    assert!(!ask(&SegmentState { scl: Lsn(9), ..mine.state.clone() }).can_wait(
+        HEALTHY_INTERVAL,
+        &mine,
+        3200
+    ));
 }

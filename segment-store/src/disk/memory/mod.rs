@@ -18,7 +18,7 @@ pub(crate) type Image = BTreeMap<String, Vec<u8>>;
 pub(crate) struct MemoryDisk {
     files: RefCell<Image>,
     open: RefCell<BTreeMap<FileId, String>>,
-    seen: RefCell<Vec<Operation>>,
+    trace_len: RefCell<Vec<Operation>>,
     /// Countdown to an operation that fails.
     fail_after: Cell<Option<u64>>,
     /// If set, operations that need space fail with this error.
@@ -26,7 +26,7 @@ pub(crate) struct MemoryDisk {
     /// The file whose next read returns corrupt data.
     misread: RefCell<Option<String>>,
     /// The names of all operations so far, including reads.
-    asked: RefCell<Vec<&'static str>>,
+    operation_names: RefCell<Vec<&'static str>>,
 }
 
 impl MemoryDisk {
@@ -39,13 +39,13 @@ impl MemoryDisk {
     }
 
     /// Takes the trace of modifying operations.
-    pub(crate) fn take_seen(&self) -> Vec<Operation> {
-        self.seen.take()
+    pub(crate) fn take_trace(&self) -> Vec<Operation> {
+        self.trace_len.take()
     }
 
     /// How many operations have changed the disk so far.
-    pub(crate) fn seen(&self) -> usize {
-        self.seen.borrow().len()
+    pub(crate) fn trace_len(&self) -> usize {
+        self.trace_len.borrow().len()
     }
 
     /// Replaces a file's contents.
@@ -85,16 +85,16 @@ impl MemoryDisk {
 
     /// How many operations there were so far, reads included.
     pub(crate) fn operations(&self) -> u64 {
-        self.asked.borrow().len() as u64
+        self.operation_names.borrow().len() as u64
     }
 
     /// The operations so far by name, reads included.
-    pub(crate) fn asked(&self) -> Vec<&'static str> {
-        self.asked.borrow().clone()
+    pub(crate) fn operation_names(&self) -> Vec<&'static str> {
+        self.operation_names.borrow().clone()
     }
 
     fn step(&self, operation: &'static str) -> io::Result<()> {
-        self.asked.borrow_mut().push(operation);
+        self.operation_names.borrow_mut().push(operation);
         match self.fail_after.get() {
             Some(1) => {
                 self.fail_after.set(None);
@@ -118,7 +118,7 @@ impl MemoryDisk {
     }
 
     fn note(&self, operation: Operation) {
-        self.seen.borrow_mut().push(operation);
+        self.trace_len.borrow_mut().push(operation);
     }
 
     fn put(&self, file: FileId, offset: u64, bytes: &[u8], is_flushed: bool) -> io::Result<()> {

@@ -28,7 +28,7 @@ pub(crate) enum Operation {
 }
 
 /// Decides which unflushed data survives a simulated crash.
-pub(crate) trait Fate {
+pub(crate) trait CrashModel {
     /// Whether the next unflushed write survives completely.
     fn keeps(&mut self) -> bool;
     /// Whether the atomic operation in progress took effect.
@@ -40,9 +40,9 @@ pub(crate) trait Fate {
 }
 
 /// A crash that loses everything that was not flushed.
-pub(crate) struct Gone;
+pub(crate) struct LoseUnflushed;
 
-impl Fate for Gone {
+impl CrashModel for LoseUnflushed {
     fn keeps(&mut self) -> bool {
         false
     }
@@ -62,15 +62,15 @@ impl Fate for Gone {
 
 /// The durable and volatile contents of a disk at one point of its trace.
 #[derive(Debug, Clone)]
-pub(crate) struct Platter {
+pub(crate) struct DiskState {
     durable: Image,
     /// Unflushed writes, oldest first.
     volatile: Vec<Write>,
 }
 
-impl Platter {
-    pub(crate) fn new(durable: Image) -> Platter {
-        Platter { durable, volatile: Vec::new() }
+impl DiskState {
+    pub(crate) fn new(durable: Image) -> DiskState {
+        DiskState { durable, volatile: Vec::new() }
     }
 
     /// Applies a completed operation.
@@ -111,7 +111,7 @@ impl Platter {
 
     /// Returns the state after the process is killed during `under_way`. The kernel completes the operation, but does not flush
     /// it.
-    pub(crate) fn killed(&self, under_way: Option<&Operation>) -> Platter {
+    pub(crate) fn killed(&self, under_way: Option<&Operation>) -> DiskState {
         let mut left = self.clone();
         match under_way {
             Some(Operation::Write(write)) => {
@@ -124,7 +124,7 @@ impl Platter {
     }
 
     /// Returns the contents that survive a machine crash during `under_way`.
-    pub(crate) fn crash(&self, under_way: Option<&Operation>, fate: &mut dyn Fate) -> Image {
+    pub(crate) fn crash(&self, under_way: Option<&Operation>, fate: &mut dyn CrashModel) -> Image {
         let mut image = self.durable.clone();
         for write in &self.volatile {
             if fate.keeps() {
@@ -147,7 +147,7 @@ fn put(image: &mut Image, write: &Write) {
     file[write.offset as usize..][..write.bytes.len()].copy_from_slice(&write.bytes);
 }
 
-fn tear(image: &mut Image, write: &Write, fate: &mut dyn Fate) {
+fn tear(image: &mut Image, write: &Write, fate: &mut dyn CrashModel) {
     let sector = fate.sector();
     for (n, bytes) in write.bytes.chunks(sector).enumerate() {
         if fate.keeps_sector() {

@@ -170,7 +170,7 @@ fn what_a_dropped_tail_found_out_says_nothing_of_the_full_copy_behind_it() {
         let entry = node.segments.borrow_mut().drop_segment(SEGMENT).expect("here");
         let dropped = health.loopback.write(entry);
         let full = Request::CreateSegment { segment: SEGMENT, epochs: epochs(1), kind: SegmentKind::Full };
-        let made = health.loopback.ask(full);
+        let made = health.loopback.send_request(full);
         let begun = super::super::tail::skip_ahead(&health, SEGMENT, &mine).await;
         assert!(begun.is_err(), "there is no tail any more");
         let nodes: Vec<NodeId> = (1..=3).map(NodeId).collect();

@@ -17,7 +17,7 @@ impl Rows {
     }
 
     /// Returns a description of the missing and unexpected rows in `found`, or `None` if it is correct.
-    pub(super) fn judge(&self, found: &BTreeSet<i64>) -> Option<String> {
+    pub(super) fn check_found(&self, found: &BTreeSet<i64>) -> Option<String> {
         let missing: Vec<_> = self.acknowledged.difference(found).collect();
         let extra: Vec<_> =
             found.difference(&self.acknowledged).filter(|row| !self.unknown.contains(row)).collect();
@@ -43,7 +43,7 @@ mod tests {
         let mut rows = Rows::default();
         rows.add(1, true);
         rows.add(2, false);
-        let is_right = |found: &[i64]| rows.judge(&found.iter().copied().collect()).is_none();
+        let is_right = |found: &[i64]| rows.check_found(&found.iter().copied().collect()).is_none();
         assert_eq!([&[1][..], &[1, 2], &[2], &[1, 3]].map(is_right), [true, true, false, false]);
     }
 }

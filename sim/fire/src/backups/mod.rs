@@ -202,7 +202,7 @@ impl Operator {
 
     fn compare(&mut self, what: &str, wanted: &Rows, found: &BTreeSet<i64>) {
         self.report.event("points in time compared");
-        if let Some(wrong) = wanted.judge(found) {
+        if let Some(wrong) = wanted.check_found(found) {
             self.report.finding(format!("{what}: {wrong}"));
         }
     }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 use tokio_postgres::{Client, Error, Statement};
 
-use super::pace::Pace;
+use super::pace::CommitProgress;
 use super::reader::{Reader, Reads};
 use super::{ACCOUNTS, BRANCHES, TELLERS, try_connect_to};
 
@@ -52,7 +52,7 @@ impl Endpoints {
 
 /// The client counts and timeout of a bank workload.
 #[derive(Debug, Clone, Copy)]
-pub struct Crew {
+pub struct LoadConfig {
     /// The number of the first transferring client. Client numbers must be below 64 and unique among the loads of one bank.
     pub first: i32,
     /// The number of clients that transfer money.
@@ -66,7 +66,7 @@ pub struct Crew {
 /// A running bank workload.
 pub struct Load {
     stop: Arc<AtomicBool>,
-    pace: Arc<Pace>,
+    pace: Arc<CommitProgress>,
     tellers: Vec<(i32, JoinHandle<Ledger>)>,
     readers: Vec<JoinHandle<Reads>>,
 }
@@ -84,8 +84,8 @@ pub struct Outcome {
 impl Load {
     /// Starts the clients against the engines at `ports`.
     #[must_use]
-    pub fn start(ports: &[u16], crew: Crew) -> Load {
-        let (stop, pace) = (Arc::new(AtomicBool::new(false)), Arc::new(Pace::default()));
+    pub fn start(ports: &[u16], crew: LoadConfig) -> Load {
+        let (stop, pace) = (Arc::new(AtomicBool::new(false)), Arc::new(CommitProgress::default()));
         let endpoints = Endpoints { ports: ports.into(), next: 0 };
         let teller = |number: i32| {
             let teller = Teller {
@@ -110,7 +110,7 @@ impl Load {
 
     /// Returns the live commit statistics.
     #[must_use]
-    pub fn pace(&self) -> &Arc<Pace> {
+    pub fn pace(&self) -> &Arc<CommitProgress> {
         &self.pace
     }
 
@@ -178,7 +178,7 @@ struct Teller {
     endpoints: Endpoints,
     random: Random,
     stop: Arc<AtomicBool>,
-    pace: Arc<Pace>,
+    pace: Arc<CommitProgress>,
     patience: Duration,
 }
 
@@ -209,7 +209,7 @@ impl Teller {
         while !self.stop.load(Ordering::SeqCst) {
             *seq += 1;
             ledger.open.insert(*seq);
-            let draw = Draw::new(&mut self.random);
+            let draw = TransferParams::new(&mut self.random);
             self.in_time(statements.transfer(client, self.number, *seq, draw)).await?;
             ledger.open.remove(seq);
             ledger.acked.insert(*seq);
@@ -224,17 +224,17 @@ impl Teller {
 }
 
 /// The randomly chosen teller, branch, account and amount of one transfer.
-struct Draw {
+struct TransferParams {
     tid: i32,
     bid: i32,
     aid: i32,
     delta: i32,
 }
 
-impl Draw {
-    fn new(random: &mut Random) -> Draw {
+impl TransferParams {
+    fn new(random: &mut Random) -> TransferParams {
         let (tid, bid, aid) = (random.up_to(TELLERS), random.up_to(BRANCHES), random.up_to(ACCOUNTS));
-        Draw { tid, bid, aid, delta: random.up_to(10_000) - 5000 }
+        TransferParams { tid, bid, aid, delta: random.up_to(10_000) - 5000 }
     }
 }
 
@@ -264,8 +264,14 @@ impl Statements {
         })
     }
 
-    async fn transfer(&self, client: &Client, number: i32, seq: i64, draw: Draw) -> Result<(), Error> {
-        let Draw { tid, bid, aid, delta } = draw;
+    async fn transfer(
+        &self,
+        client: &Client,
+        number: i32,
+        seq: i64,
+        draw: TransferParams,
+    ) -> Result<(), Error> {
+        let TransferParams { tid, bid, aid, delta } = draw;
         client.batch_execute("BEGIN").await?;
         client.execute(&self.account, &[&delta, &aid]).await?;
         client.query_one(&self.read, &[&aid]).await?;

@@ -24,8 +24,8 @@ mod pace;
 mod reader;
 mod verdict;
 
-pub use load::{Crew, Load, Outcome};
-pub use pace::Pace;
+pub use load::{Load, LoadConfig, Outcome};
+pub use pace::CommitProgress;
 pub use reader::Reads;
 pub use verdict::Verdict;
 

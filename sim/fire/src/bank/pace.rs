@@ -8,7 +8,7 @@ use super::CLIENTS_MAX;
 
 /// Commit statistics, shared by all clients of a load and by the test driver.
 #[derive(Debug)]
-pub struct Pace {
+pub struct CommitProgress {
     acks: AtomicU64,
     errors: AtomicU64,
     /// The last acknowledged sequence number of each client.
@@ -36,12 +36,12 @@ impl Gaps {
     }
 }
 
-impl Default for Pace {
-    fn default() -> Pace {
+impl Default for CommitProgress {
+    fn default() -> CommitProgress {
         let now = Instant::now();
         let gaps =
             Gaps { last: now, due_since: Some(now), longest: Duration::ZERO, longest_due: Duration::ZERO };
-        Pace {
+        CommitProgress {
             acks: AtomicU64::new(0),
             errors: AtomicU64::new(0),
             latest: std::array::from_fn(|_| AtomicI64::new(0)),
@@ -50,7 +50,7 @@ impl Default for Pace {
     }
 }
 
-impl Pace {
+impl CommitProgress {
     /// Returns the number of transfers acknowledged so far.
     #[must_use]
     pub fn acks(&self) -> u64 {
@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn only_time_in_which_commits_are_due_counts_as_overdue() {
-        let pace = Pace::default();
+        let pace = CommitProgress::default();
         pace.acknowledged(3, 7);
         pace.expect_commits(false);
         std::thread::sleep(Duration::from_millis(60));

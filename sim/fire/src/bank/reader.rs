@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio_postgres::{Client, Error};
 
 use super::load::Endpoints;
-use super::pace::Pace;
+use super::pace::CommitProgress;
 use super::{CLIENTS_MAX, balances, sum};
 
 /// The pause between two snapshots, so that readers add little load.
@@ -16,7 +16,7 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// Only every Nth snapshot also sums the history table, because that table keeps growing.
 const HISTORY_EVERY: u64 = 25;
 /// The number of example failures that each reader records.
-const KEPT: usize = 5;
+const EXAMPLES_MAX: usize = 5;
 
 /// The results of the readers' snapshot checks.
 #[derive(Debug, Default)]
@@ -37,11 +37,11 @@ impl Reads {
         self.wrong_sums += other.wrong_sums;
         self.stale += other.stale;
         self.examples.extend(other.examples);
-        self.examples.truncate(2 * KEPT);
+        self.examples.truncate(2 * EXAMPLES_MAX);
     }
 
     fn example(&mut self, what: String) {
-        if self.examples.len() < KEPT {
+        if self.examples.len() < EXAMPLES_MAX {
             self.examples.push(what);
         }
     }
@@ -51,7 +51,7 @@ impl Reads {
 pub(super) struct Reader {
     pub(super) endpoints: Endpoints,
     pub(super) stop: Arc<AtomicBool>,
-    pub(super) pace: Arc<Pace>,
+    pub(super) pace: Arc<CommitProgress>,
     pub(super) patience: Duration,
 }
 

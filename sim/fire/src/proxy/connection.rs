@@ -9,7 +9,7 @@ use sextant_sim::rng::Rng;
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 
-use super::fault::{Fault, Way};
+use super::fault::{Fault, LinkDirection};
 use super::pump::{self, Pump};
 use super::{Counters, reset};
 
@@ -59,8 +59,9 @@ pub(super) async fn run(
     let broke = {
         let (from_client, to_client) = client.split();
         let (from_target, to_target) = target.split();
-        let forth = Pump { way: Way::ToTarget, rules: rules.clone(), rng: rng.fork(), taint: &taint };
-        let back = Pump { way: Way::FromTarget, rules: rules.clone(), rng, taint: &taint };
+        let forth =
+            Pump { way: LinkDirection::ToTarget, rules: rules.clone(), rng: rng.fork(), taint: &taint };
+        let back = Pump { way: LinkDirection::FromTarget, rules: rules.clone(), rng, taint: &taint };
         let both =
             async { tokio::try_join!(forth.run(from_client, to_target), back.run(from_target, to_client)) };
         tokio::select! {

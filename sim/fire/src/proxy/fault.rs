@@ -50,18 +50,18 @@ pub enum Silence {
 
 /// The direction of data through the proxy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Way {
+pub(super) enum LinkDirection {
     ToTarget,
     FromTarget,
 }
 
 impl Fault {
     /// Whether this fault blocks data in the direction `way`.
-    pub(super) fn silences(self, way: Way) -> bool {
+    pub(super) fn silences(self, way: LinkDirection) -> bool {
         match self {
             Fault::HalfOpen(Silence::Both) => true,
-            Fault::HalfOpen(Silence::ToTarget) => way == Way::ToTarget,
-            Fault::HalfOpen(Silence::FromTarget) => way == Way::FromTarget,
+            Fault::HalfOpen(Silence::ToTarget) => way == LinkDirection::ToTarget,
+            Fault::HalfOpen(Silence::FromTarget) => way == LinkDirection::FromTarget,
             _ => false,
         }
     }

@@ -10,7 +10,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::connection::Taint;
-use super::fault::{Fault, Way};
+use super::fault::{Fault, LinkDirection};
 
 /// The maximum size of one read, in bytes.
 const READ_BYTES: usize = 16 * 1024;
@@ -23,7 +23,7 @@ pub(super) struct Broken;
 
 /// The forwarder for one direction of a connection.
 pub(super) struct Pump<'a> {
-    pub(super) way: Way,
+    pub(super) way: LinkDirection,
     pub(super) rules: watch::Receiver<Fault>,
     pub(super) rng: Rng,
     pub(super) taint: &'a Taint,
@@ -50,7 +50,7 @@ impl Pump<'_> {
             bytes.truncate(read);
             let way = self.way;
             wait_for(self.rules.clone(), |fault| !fault.silences(way)).await;
-            last_due = last_due.max(Instant::now()) + self.suffer(&mut bytes).await?;
+            last_due = last_due.max(Instant::now()) + self.apply_fault(&mut bytes).await?;
             if queue.send((last_due, bytes)).await.is_err() {
                 return Ok(());
             }
@@ -58,7 +58,7 @@ impl Pump<'_> {
     }
 
     /// Applies the current fault to `bytes` and returns their delay relative to the previous chunk.
-    async fn suffer(&mut self, bytes: &mut [u8]) -> Result<Duration, Broken> {
+    async fn apply_fault(&mut self, bytes: &mut [u8]) -> Result<Duration, Broken> {
         let fault = *self.rules.borrow();
         match fault {
             Fault::Delay { mean } => Ok(Duration::from_micros(self.rng.exponential(mean.as_micros() as u64))),

@@ -3,30 +3,34 @@
 
 use tokio_postgres::{Client, Error, Statement, Transaction};
 
-use super::super::dice::Dice;
+use super::super::dice::TpccRandom;
 use super::super::size::Size;
 
 /// How a transaction identifies its customer: by ID or by last name.
 #[derive(Debug, Clone)]
-pub(super) enum Named {
+pub(super) enum CustomerKey {
     Number(i32),
     Last(String),
 }
 
-impl Named {
-    pub(super) fn draw(dice: &mut Dice, size: Size) -> Named {
-        if dice.percent(60) { Named::Last(dice.last_name(size)) } else { Named::Number(dice.customer(size)) }
+impl CustomerKey {
+    pub(super) fn draw(dice: &mut TpccRandom, size: Size) -> CustomerKey {
+        if dice.percent(60) {
+            CustomerKey::Last(dice.last_name(size))
+        } else {
+            CustomerKey::Number(dice.customer(size))
+        }
     }
 }
 
 /// The prepared statement that looks up customers by last name.
-pub(super) struct Find(Statement);
+pub(super) struct CustomerLookup(Statement);
 
-impl Find {
-    pub(super) async fn prepare(client: &Client) -> Result<Find, Error> {
+impl CustomerLookup {
+    pub(super) async fn prepare(client: &Client) -> Result<CustomerLookup, Error> {
         let by_name =
             "select c_id from customer where c_w_id = $1 and c_d_id = $2 and c_last = $3 order by c_first";
-        client.prepare(by_name).await.map(Find)
+        client.prepare(by_name).await.map(CustomerLookup)
     }
 
     /// Returns the customer's ID, or `None` if no customer in the district has the name.
@@ -34,11 +38,11 @@ impl Find {
         &self,
         txn: &Transaction<'_>,
         (w_id, d_id): (i32, i32),
-        named: &Named,
+        named: &CustomerKey,
     ) -> Result<Option<i32>, Error> {
         let last = match named {
-            Named::Number(number) => return Ok(Some(*number)),
-            Named::Last(last) => last,
+            CustomerKey::Number(number) => return Ok(Some(*number)),
+            CustomerKey::Last(last) => last,
         };
         let rows = txn.query(&self.0, &[&w_id, &d_id, last]).await?;
         let middle = rows.len().div_ceil(2).checked_sub(1).and_then(|at| rows.get(at));

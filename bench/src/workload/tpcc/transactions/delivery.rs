@@ -4,7 +4,7 @@
 use tokio_postgres::{Client, Error, Statement, Transaction};
 
 use super::super::decimal::Decimal;
-use super::super::dice::Dice;
+use super::super::dice::TpccRandom;
 use super::super::size::DISTRICTS;
 
 #[derive(Debug, Clone)]
@@ -14,7 +14,7 @@ pub(in super::super) struct Input {
 }
 
 impl Input {
-    pub(super) fn draw(dice: &mut Dice, w_id: i32) -> Input {
+    pub(super) fn draw(dice: &mut TpccRandom, w_id: i32) -> Input {
         Input { w_id, carrier: dice.between(1, 10) }
     }
 }

@@ -4,7 +4,7 @@
 use tokio_postgres::{Client, Error, Statement, Transaction};
 
 use super::super::decimal::Decimal;
-use super::super::dice::Dice;
+use super::super::dice::TpccRandom;
 use super::super::size::{DISTRICTS, Size};
 use super::remote;
 
@@ -27,8 +27,8 @@ struct Line {
 }
 
 impl Input {
-    pub(super) fn draw(dice: &mut Dice, size: Size, w_id: i32) -> Input {
-        let line = |dice: &mut Dice| Line {
+    pub(super) fn draw(dice: &mut TpccRandom, size: Size, w_id: i32) -> Input {
+        let line = |dice: &mut TpccRandom| Line {
             i_id: dice.item(size),
             supply_w_id: remote(dice, size, w_id, 1),
             quantity: dice.between(1, 10),
@@ -149,7 +149,7 @@ mod tests {
 
     #[test]
     fn one_order_in_a_hundred_names_an_item_that_does_not_exist() {
-        let (mut dice, size) = (Dice::new(1), Size { warehouses: 1, items: 100, customers: 10 });
+        let (mut dice, size) = (TpccRandom::new(1), Size { warehouses: 1, items: 100, customers: 10 });
         let unused = (0..20_000)
             .map(|_| Input::draw(&mut dice, size, 1))
             .filter(|input| input.lines.iter().any(|line| line.i_id == UNUSED_ITEM))

@@ -2,25 +2,25 @@
 
 use tokio_postgres::{Client, Error, Statement};
 
-use super::super::dice::Dice;
+use super::super::dice::TpccRandom;
 use super::super::size::{DISTRICTS, Size};
-use super::customer::{Find, Named};
+use super::customer::{CustomerKey, CustomerLookup};
 
 #[derive(Debug, Clone)]
 pub(in super::super) struct Input {
     w_id: i32,
     d_id: i32,
-    customer: Named,
+    customer: CustomerKey,
 }
 
 impl Input {
-    pub(super) fn draw(dice: &mut Dice, size: Size, w_id: i32) -> Input {
-        Input { w_id, d_id: dice.between(1, DISTRICTS), customer: Named::draw(dice, size) }
+    pub(super) fn draw(dice: &mut TpccRandom, size: Size, w_id: i32) -> Input {
+        Input { w_id, d_id: dice.between(1, DISTRICTS), customer: CustomerKey::draw(dice, size) }
     }
 }
 
 pub(in super::super) struct OrderStatus {
-    find: Find,
+    find: CustomerLookup,
     customer: Statement,
     order: Statement,
     lines: Statement,
@@ -30,7 +30,7 @@ impl OrderStatus {
     pub(super) async fn prepare(client: &Client) -> Result<OrderStatus, Error> {
         let prepare = |statement: &'static str| client.prepare(statement);
         Ok(OrderStatus {
-            find: Find::prepare(client).await?,
+            find: CustomerLookup::prepare(client).await?,
             customer: prepare(
                 "select c_balance, c_first, c_middle, c_last from customer \
                  where c_w_id = $1 and c_d_id = $2 and c_id = $3",

@@ -4,9 +4,9 @@
 use tokio_postgres::{Client, Error, Statement};
 
 use super::super::decimal::Decimal;
-use super::super::dice::Dice;
+use super::super::dice::TpccRandom;
 use super::super::size::{DISTRICTS, Size};
-use super::customer::{Find, Named};
+use super::customer::{CustomerKey, CustomerLookup};
 use super::remote;
 
 #[derive(Debug, Clone)]
@@ -15,24 +15,24 @@ pub(in super::super) struct Input {
     d_id: i32,
     customer_w_id: i32,
     customer_d_id: i32,
-    customer: Named,
+    customer: CustomerKey,
     amount: Decimal,
 }
 
 impl Input {
-    pub(super) fn draw(dice: &mut Dice, size: Size, w_id: i32) -> Input {
+    pub(super) fn draw(dice: &mut TpccRandom, size: Size, w_id: i32) -> Input {
         let d_id = dice.between(1, DISTRICTS);
         let customer_w_id = remote(dice, size, w_id, 15);
         let customer_d_id = if customer_w_id == w_id { d_id } else { dice.between(1, DISTRICTS) };
         let amount = Decimal::cents(i64::from(dice.between(100, 500_000)));
-        Input { w_id, d_id, customer_w_id, customer_d_id, customer: Named::draw(dice, size), amount }
+        Input { w_id, d_id, customer_w_id, customer_d_id, customer: CustomerKey::draw(dice, size), amount }
     }
 }
 
 pub(in super::super) struct Payment {
     warehouse: Statement,
     district: Statement,
-    find: Find,
+    find: CustomerLookup,
     customer: Statement,
     bad_credit: Statement,
     history: Statement,
@@ -52,7 +52,7 @@ impl Payment {
                  returning d_name, d_street_1, d_street_2, d_city, d_state, d_zip",
             )
             .await?,
-            find: Find::prepare(client).await?,
+            find: CustomerLookup::prepare(client).await?,
             customer: prepare(
                 "update customer set c_balance = c_balance - $4, c_ytd_payment = c_ytd_payment + $4, \
                  c_payment_cnt = c_payment_cnt + 1 where c_w_id = $1 and c_d_id = $2 and c_id = $3 \

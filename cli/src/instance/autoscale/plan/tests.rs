@@ -28,7 +28,7 @@ impl World {
     fn new(min: u16, max: u16) -> World {
         let names = (1..=5).map(|n| format!("r{n}"));
         World {
-            plan: Plan::new(Wish { min, max, ..Wish::default() }, names),
+            plan: Plan::new(AutoscalePolicy { min, max, ..AutoscalePolicy::default() }, names),
             now: 0,
             engines: BTreeMap::new(),
             reads: 0.0,
@@ -44,7 +44,7 @@ impl World {
         self.engines.iter().filter(|(_, times)| serves(**times)).map(|(name, _)| name).collect()
     }
 
-    fn seen(&self) -> Seen {
+    fn seen(&self) -> EngineSnapshot {
         let serving = self.serving();
         let share = |of: f64| Some((of * 100.0).min(100.0));
         let (reads, writer) = match serving.len() {
@@ -57,7 +57,7 @@ impl World {
             load: share(reads),
             sessions: Some(1),
         };
-        Seen {
+        EngineSnapshot {
             writer: Some(Engine { instance: "w".to_owned(), load: share(writer), ..Engine::default() }),
             others: serving.iter().map(replica).collect(),
         }
@@ -69,12 +69,12 @@ impl World {
             self.now += 1;
             let seen = self.seen();
             let seen = if self.is_silent { Err("no leader".to_owned()) } else { Ok(&seen) };
-            let steps = self.plan.look(Duration::from_secs(self.now), seen);
+            let steps = self.plan.on_poll(Duration::from_secs(self.now), seen);
             for Step { why, tasks } in steps {
                 self.told.push(why);
                 tasks.into_iter().for_each(|task| self.does(&task));
             }
-            assert!(self.serving().len() <= usize::from(self.plan.wish.max), "{:?}", self.told);
+            assert!(self.serving().len() <= usize::from(self.plan.set_policy.max), "{:?}", self.told);
         }
         self.serving().len()
     }
@@ -98,7 +98,7 @@ impl World {
                 Ok(())
             }
         };
-        self.told.extend(self.plan.ended(task, outcome).map(|step| step.why));
+        self.told.extend(self.plan.on_task_finished(task, outcome).map(|step| step.why));
     }
 
     fn told(&mut self) -> Vec<String> {
@@ -243,35 +243,38 @@ fn a_replica_that_has_become_the_writer_is_left_alone() {
         load: Some(load),
         sessions: None,
     };
-    let mut plan =
-        Plan::new(Wish { max: 1, down_after_s: 0, ..Wish::default() }, ["a".to_owned(), "b".to_owned()]);
-    plan.expect(&["a".to_owned()]);
-    let seen = Seen { writer: Some(engine("a", 0.0)), others: vec![engine("w", 0.0)] };
+    let mut plan = Plan::new(
+        AutoscalePolicy { max: 1, down_after_s: 0, ..AutoscalePolicy::default() },
+        ["a".to_owned(), "b".to_owned()],
+    );
+    plan.mark_starting(&["a".to_owned()]);
+    let seen = EngineSnapshot { writer: Some(engine("a", 0.0)), others: vec![engine("w", 0.0)] };
     for now in 0..1000 {
-        assert_eq!(plan.look(Duration::from_secs(now), Ok(&seen)), []);
+        assert_eq!(plan.on_poll(Duration::from_secs(now), Ok(&seen)), []);
     }
     // The former writer is a managed replica again.
-    let seen = Seen { writer: Some(engine("w", 0.0)), others: vec![engine("a", 0.0)] };
-    let steps = plan.look(Duration::from_secs(1000), Ok(&seen));
+    let seen = EngineSnapshot { writer: Some(engine("w", 0.0)), others: vec![engine("a", 0.0)] };
+    let steps = plan.on_poll(Duration::from_secs(1000), Ok(&seen));
     assert_eq!(steps[0].why, "1 replica at 0 %, and one fewer is enough: stopping a");
     let task = Task { action: Action::Stop, instance: "a".to_owned(), number: 1 };
     assert_eq!(steps[0].tasks, std::slice::from_ref(&task));
-    assert!(plan.ended(&task, Err("it hangs".to_owned())).is_some());
-    assert_eq!(plan.look(Duration::from_secs(1005), Ok(&seen)), []);
-    assert_eq!(plan.look(Duration::from_secs(1010), Ok(&seen))[0].tasks, [task], "once more");
+    assert!(plan.on_task_finished(&task, Err("it hangs".to_owned())).is_some());
+    assert_eq!(plan.on_poll(Duration::from_secs(1005), Ok(&seen)), []);
+    assert_eq!(plan.on_poll(Duration::from_secs(1010), Ok(&seen))[0].tasks, [task], "once more");
 }
 
 #[test]
 fn loads_that_nobody_tells_decide_nothing() {
-    let mut plan = Plan::new(Wish { max: 4, ..Wish::default() }, ["a".to_owned(), "b".to_owned()]);
+    let mut plan =
+        Plan::new(AutoscalePolicy { max: 4, ..AutoscalePolicy::default() }, ["a".to_owned(), "b".to_owned()]);
     let engine = |name: &str, load| Engine { instance: name.to_owned(), serves: true, load, sessions: None };
-    let seen = Seen { writer: Some(engine("w", None)), others: vec![engine("a", None)] };
-    let steps = |plan: &mut Plan, from: u64, seen: &Seen| -> Vec<Step> {
-        (from..from + 1000).flat_map(|now| plan.look(Duration::from_secs(now), Ok(seen))).collect()
+    let seen = EngineSnapshot { writer: Some(engine("w", None)), others: vec![engine("a", None)] };
+    let steps = |plan: &mut Plan, from: u64, seen: &EngineSnapshot| -> Vec<Step> {
+        (from..from + 1000).flat_map(|now| plan.on_poll(Duration::from_secs(now), Ok(seen))).collect()
     };
     assert_eq!(steps(&mut plan, 0, &seen), []);
     // Replicas that report no load are assumed to have the mean of the others.
-    let seen = Seen { others: vec![engine("a", None), engine("x", Some(70.0))], ..seen };
+    let seen = EngineSnapshot { others: vec![engine("a", None), engine("x", Some(70.0))], ..seen };
     assert_eq!(
         steps(&mut plan, 1000, &seen)[0].why,
         "2 replicas at 70 %, above the target of 60 %: starting a third, b"

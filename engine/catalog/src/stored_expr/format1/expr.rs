@@ -17,15 +17,15 @@
 //! The operand of a unary `+` or `-` includes operators with a precedence above 90. That of `@` or `|/` includes those above 80.
 
 use sextant_parser::ast::{
-    Argument, At, Elements, Expr, ExprKind, FunctionCall, Literal, Matching, ObjectName, Operation, Operator,
-    Quantified, Spelling, TypeName,
+    Argument, Elements, Expr, ExprKind, FunctionCall, Literal, Matching, ObjectName, Operation, Operator,
+    Quantified, SourcePosition, Spelling, TypeName,
 };
 
 use super::tokens::Token;
 use super::{Read, Reader};
 
 fn node(kind: ExprKind) -> Expr {
-    Expr { kind, at: At(0) }
+    Expr { kind, at: SourcePosition(0) }
 }
 
 fn boxed(kind: ExprKind) -> Box<Expr> {
@@ -44,8 +44,8 @@ fn operator(symbol: &str) -> Operator {
 fn call(name: &[&str], args: Vec<Expr>, spelled: Option<Spelling>) -> FunctionCall {
     let parts = name.iter().map(|part| (*part).to_owned()).collect();
     FunctionCall {
-        name: ObjectName { parts, at: At(0) },
-        args: args.into_iter().map(|value| Argument { name: None, value, at: At(0) }).collect(),
+        name: ObjectName { parts, at: SourcePosition(0) },
+        args: args.into_iter().map(|value| Argument { name: None, value, at: SourcePosition(0) }).collect(),
         star: false,
         variadic: false,
         distinct: false,
@@ -63,7 +63,7 @@ fn spelled(name: &str, args: Vec<Expr>, spelling: Spelling) -> Expr {
 
 /// Appends an infix operation to the expression's chain of operations.
 fn infix(mut left: Expr, op: Operator, right: Expr) -> Expr {
-    let operation = Operation { op, at: At(0), right };
+    let operation = Operation { op, at: SourcePosition(0), right };
     if let ExprKind::Infix { rest, .. } = &mut left.kind {
         rest.push(operation);
         return left;
@@ -122,7 +122,7 @@ impl Reader {
             return self.infix_or_quantified(*arg, op, binding);
         }
         if self.eat("COLLATE") {
-            let collation = ObjectName { parts: self.names()?, at: At(0) };
+            let collation = ObjectName { parts: self.names()?, at: SourcePosition(0) };
             return Some(node(ExprKind::Collate { arg, collation }));
         }
         if self.eat("OPERATOR") {
@@ -367,7 +367,8 @@ impl Reader {
                 return Some(());
             }
             call.distinct = r.eat("DISTINCT");
-            let argument = |r: &mut Self| Some(Argument { name: None, value: r.expression(0)?, at: At(0) });
+            let argument =
+                |r: &mut Self| Some(Argument { name: None, value: r.expression(0)?, at: SourcePosition(0) });
             call.args = r.list(argument)?;
             Some(())
         })?;

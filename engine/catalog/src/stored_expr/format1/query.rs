@@ -1,9 +1,9 @@
 //! Parses queries stored in format 1.
 
 use sextant_parser::ast::{
-    Alias, At, CommonTable, Distinct, Expr, ExprKind, FromItem, GroupBy, GroupingItem, JoinCondition,
-    JoinKind, Limit, Literal, ObjectName, Query, QueryBody, RelationName, Select, SetOperation, SetOperator,
-    SortBy, Statement, Target, With,
+    Alias, CommonTable, Distinct, Expr, ExprKind, FromItem, GroupBy, GroupingItem, JoinCondition, JoinKind,
+    Limit, Literal, ObjectName, Query, QueryBody, RelationName, Select, SetOperation, SetOperator, SortBy,
+    SourcePosition, Statement, Target, With,
 };
 
 use super::tokens::Token;
@@ -45,7 +45,7 @@ fn bare(body: QueryBody) -> Query {
         limit: None,
         offset: None,
         locking: Vec::new(),
-        at: At(0),
+        at: SourcePosition(0),
     }
 }
 
@@ -92,7 +92,7 @@ impl Reader {
             let _ = self.eat("ROWS") || self.eat("ROW");
         }
         if self.eat("FETCH FIRST") {
-            let one = Expr { kind: ExprKind::Literal(Literal::Integer(1)), at: At(0) };
+            let one = Expr { kind: ExprKind::Literal(Literal::Integer(1)), at: SourcePosition(0) };
             let count = if self.is("ROWS") { one } else { self.expression(0)? };
             self.expect("ROWS ONLY")?;
             query.limit = Some(Box::new(Limit { count: Some(count), with_ties: false }));
@@ -111,9 +111,9 @@ impl Reader {
             };
             let statement = Box::new(Statement::Query(Box::new(r.parenthesised(Self::query)?)));
             let (search, cycle) = (None, None);
-            Some(CommonTable { name, columns, materialized, statement, search, cycle, at: At(0) })
+            Some(CommonTable { name, columns, materialized, statement, search, cycle, at: SourcePosition(0) })
         })?;
-        Some(With { recursive: false, queries, at: At(0) })
+        Some(With { recursive: false, queries, at: SourcePosition(0) })
     }
 
     /// Parses an optional parenthesized list of column names.
@@ -174,7 +174,7 @@ impl Reader {
         }
         let mut select = Select::default();
         if self.eat("TABLE") {
-            let value = Expr { kind: ExprKind::Star(Vec::new()), at: At(0) };
+            let value = Expr { kind: ExprKind::Star(Vec::new()), at: SourcePosition(0) };
             select.targets = vec![Target { value, alias: None }];
             select.from = vec![self.table()?];
             return Some(bare(QueryBody::Select(Box::new(select))));
@@ -219,7 +219,7 @@ impl Reader {
                 }
             }
         }
-        Some(Target { value: Expr { kind: ExprKind::Star(names), at: At(0) }, alias: None })
+        Some(Target { value: Expr { kind: ExprKind::Star(names), at: SourcePosition(0) }, alias: None })
     }
 
     /// Parses a FROM item and the joins that follow it.
@@ -250,10 +250,17 @@ impl Reader {
                 () if kind == JoinKind::Inner => JoinCondition::None,
                 () => {
                     let always = ExprKind::Literal(Literal::Bool(true));
-                    JoinCondition::On(Expr { kind: always, at: At(0) })
+                    JoinCondition::On(Expr { kind: always, at: SourcePosition(0) })
                 }
             };
-            left = FromItem::Join { kind, left: Box::new(left), right, condition, alias: None, at: At(0) };
+            left = FromItem::Join {
+                kind,
+                left: Box::new(left),
+                right,
+                condition,
+                alias: None,
+                at: SourcePosition(0),
+            };
         }
     }
 
@@ -264,7 +271,7 @@ impl Reader {
                 let query = Box::new(self.query()?);
                 self.expect_sign(")")?;
                 let alias = Some(self.alias()?.unwrap_or_else(|| self.made_up_alias()));
-                return Some(FromItem::Query { lateral: false, query, alias, at: At(0) });
+                return Some(FromItem::Query { lateral: false, query, alias, at: SourcePosition(0) });
             }
             let mut join = self.joins()?;
             self.expect_sign(")")?;
@@ -281,14 +288,14 @@ impl Reader {
             let call = ExprKind::Call(Box::new(self.call(&names)?));
             return Some(FromItem::Function {
                 lateral: false,
-                functions: vec![(Expr { kind: call, at: At(0) }, Vec::new())],
+                functions: vec![(Expr { kind: call, at: SourcePosition(0) }, Vec::new())],
                 rows_from: false,
                 ordinality: false,
                 alias: self.alias()?,
                 columns: Vec::new(),
             });
         }
-        let relation = RelationName { name: ObjectName { parts: names, at: At(0) }, only: false };
+        let relation = RelationName { name: ObjectName { parts: names, at: SourcePosition(0) }, only: false };
         Some(FromItem::Table { relation, alias: self.alias()?, sample: None })
     }
 

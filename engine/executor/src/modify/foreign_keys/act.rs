@@ -2,54 +2,59 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Events, ForeignAction, ForeignKeyInfo, TableInfo, relation, stored};
-use sextant_query::bind::{Link, Linked, Referential, same_keys};
+use sextant_catalog::{ForeignAction, ForeignKeyInfo, TableInfo, TriggerEventSet, relation, stored};
+use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
 use sextant_query::expr::cast::cast;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock, Snapshot};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, coerce_length, sqlstate};
 
-use super::Changes;
+use super::AfterEventQueue;
 use super::rows::{as_integer, child_rows, same_key};
 use crate::Cx;
-use crate::modify::constraints::ApplyRules;
+use crate::modify::constraints::EnforceConstraints;
 use crate::modify::moving::move_row;
 use crate::modify::target::{decode_newest, lock_for};
 use crate::modify::triggers::FireTriggers;
 
 /// Applies a referential action to the rows that reference the key `old`, which was deleted or changed to `new`.
-pub(super) async fn act(
-    link: &Link,
+pub(super) async fn apply_action(
+    link: &ForeignKeyLink,
     old: &[Datum],
     new: Option<&[Datum]>,
     action: ForeignAction,
-    referential: &Referential,
-    made: &mut Changes,
+    referential: &ForeignKeyGraph,
+    made: &mut AfterEventQueue,
     cx: &mut Cx<'_>,
 ) -> SqlResult<()> {
     let Some(linked) = referential.tables.get(&link.child.oid) else { return Ok(()) };
     let child = &linked.table;
     let deletes = action == ForeignAction::Cascade && new.is_none();
-    let following = Following { link, linked, new, action, newest: cx.txn.newest() };
+    let following = ActionContext { link, linked, new, action, newest: cx.txn.newest() };
     for (id, _) in child_rows(link, old, &following.newest, usize::MAX).await? {
         if deletes {
             let Some(row) = following.lock(id, RowLock::Update, cx).await? else { continue };
             let before = referential.triggers.get(&child.oid);
-            if let Some(triggers) = before.filter(|triggers| triggers.come_before(Events::DELETE, None))
-                && triggers.before_row(Events::DELETE, Some(&row), None, None, cx).await?.is_none()
+            if let Some(triggers) =
+                before.filter(|triggers| triggers.come_before(TriggerEventSet::DELETE, None))
+                && triggers.before_row(TriggerEventSet::DELETE, Some(&row), None, None, cx).await?.is_none()
             {
                 continue;
             }
             if same_key(link, &link.parent_key(&row)?, old) {
                 child.store.delete(cx.txn, id).await?;
-                made.note(referential, child.oid, Some(&row), None)?;
+                made.record_row_change(referential, child.oid, Some(&row), None)?;
             }
             continue;
         }
         let Some((row, mut changed)) = following.lock_to_change(id, old, cx).await? else { continue };
         let (set, before) = (&link.key.columns[..], referential.triggers.get(&child.oid));
-        if let Some(triggers) = before.filter(|triggers| triggers.come_before(Events::UPDATE, Some(set))) {
-            let seen = triggers.before_row(Events::UPDATE, Some(&row), Some(changed), Some(set), cx).await?;
+        if let Some(triggers) =
+            before.filter(|triggers| triggers.come_before(TriggerEventSet::UPDATE, Some(set)))
+        {
+            let seen = triggers
+                .before_row(TriggerEventSet::UPDATE, Some(&row), Some(changed), Some(set), cx)
+                .await?;
             let Some(seen) = seen else { continue };
             changed = seen;
             linked.rules.complete(&mut changed, cx).await?;
@@ -59,21 +64,21 @@ pub(super) async fn act(
             if following.lock(id, RowLock::Update, cx).await?.is_some() {
                 to.rules.ask(&to.table, &new, cx).await?;
                 let (gone, come) = ((&**child, id, &row[..]), (&*to.table, &to.rules, new));
-                let stays = |row: &[Datum]| to.rules.has_place(row);
+                let stays = |row: &[Datum]| to.rules.satisfies_partition_bounds(row);
                 Box::pin(move_row(referential, gone, come, &stays, cx, made)).await?;
             }
             continue;
         }
         relation::update(cx.txn, child, id, &row, &changed).await?;
-        made.note(referential, child.oid, Some(&row), Some(&changed))?;
+        made.record_row_change(referential, child.oid, Some(&row), Some(&changed))?;
     }
     Ok(())
 }
 
 /// The context for applying a referential action to the rows of a referencing table.
-struct Following<'a> {
-    link: &'a Link,
-    linked: &'a Linked,
+struct ActionContext<'a> {
+    link: &'a ForeignKeyLink,
+    linked: &'a TableForeignKeys,
     /// The new key in the referenced table, or `None` if the key was deleted.
     new: Option<&'a [Datum]>,
     action: ForeignAction,
@@ -81,7 +86,7 @@ struct Following<'a> {
     newest: Snapshot,
 }
 
-impl Following<'_> {
+impl ActionContext<'_> {
     /// Locks a row and returns its newest version, or `None` if it was deleted.
     async fn lock(&self, id: RowId, lock: RowLock, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
         let child = &self.linked.table;
@@ -127,7 +132,7 @@ impl Following<'_> {
 
     /// Returns the columns of the referencing table's own unique keys that the action may change.
     fn keys(&self) -> Vec<usize> {
-        let Linked { table, rules, .. } = self.linked;
+        let TableForeignKeys { table, rules, .. } = self.linked;
         let of_key = |n: &usize| table.indexes.iter().any(|index| index.is_key() && index.has_column(*n));
         let generated = rules.generated.iter().map(|(column, _)| column);
         self.link.key.columns.iter().chain(generated).copied().filter(of_key).collect()
@@ -156,7 +161,7 @@ impl Following<'_> {
     /// Checks the constraints of a new row, unless the row will move to another partition.
     async fn ask(&self, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
         let rules = &self.linked.rules;
-        if self.is_shared() && !rules.has_place(row)? {
+        if self.is_shared() && !rules.satisfies_partition_bounds(row)? {
             return Ok(());
         }
         rules.ask(&self.linked.table, row, cx).await
@@ -164,7 +169,7 @@ impl Following<'_> {
 
     /// Whether a partitioned ancestor has the same foreign key, in which case rows may move between its partitions.
     fn is_shared(&self) -> bool {
-        self.linked.rules.top(|table| self.has_key(table)).is_some()
+        self.linked.rules.topmost_ancestor(|table| self.has_key(table)).is_some()
     }
 
     fn has_key(&self, table: &TableInfo) -> bool {
@@ -187,19 +192,19 @@ impl Following<'_> {
     fn elsewhere<'r>(
         &self,
         row: &[Datum],
-        referential: &'r Referential,
-    ) -> SqlResult<Option<(&'r Linked, Vec<Datum>)>> {
-        if self.linked.rules.has_place(row)? {
+        referential: &'r ForeignKeyGraph,
+    ) -> SqlResult<Option<(&'r TableForeignKeys, Vec<Datum>)>> {
+        if self.linked.rules.satisfies_partition_bounds(row)? {
             return Ok(None);
         }
-        let place = self.linked.rules.place(row, |table| self.has_key(table))?;
+        let place = self.linked.rules.route_from_ancestor(row, |table| self.has_key(table))?;
         Ok(place.and_then(|(oid, new)| Some((referential.tables.get(&oid)?, new))))
     }
 }
 
 /// Sets the foreign key columns of a row as the referential action specifies.
 async fn follow(
-    link: &Link,
+    link: &ForeignKeyLink,
     new: Option<&[Datum]>,
     action: ForeignAction,
     row: &mut [Datum],
@@ -222,7 +227,7 @@ async fn follow(
         }
         let ty = link.child.columns[*n].ty;
         let from = link.parent.columns[link.key.parent_columns[at]].ty;
-        if action == ForeignAction::Cascade && !same_keys(from, ty) && !value.is_null() {
+        if action == ForeignAction::Cascade && !are_key_compatible(from, ty) && !value.is_null() {
             row[*n] = cast(&value, from, ty, false, &Formatting::default())?;
             continue;
         }

@@ -1,7 +1,7 @@
 //! Foreign key checks: that a referenced key exists, and that a removed key is no longer referenced.
 
 use sextant_catalog::{ForeignAction, TableInfo, stored};
-use sextant_query::bind::{Link, RowLocking};
+use sextant_query::bind::{ForeignKeyLink, RowLocking};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, TxnError};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate, text_of};
@@ -14,7 +14,7 @@ type Rows = Vec<(RowId, Vec<Datum>)>;
 
 /// Returns the key that a referencing row requires in the referenced table, or `None` if the key contains a NULL. Under MATCH
 /// FULL, a partly NULL key is an error.
-pub fn key_to_ask(link: &Link, row: &[Datum]) -> SqlResult<Option<Vec<Datum>>> {
+pub fn referenced_key(link: &ForeignKeyLink, row: &[Datum]) -> SqlResult<Option<Vec<Datum>>> {
     let key = link.parent_key(row)?;
     let nulls = key.iter().filter(|value| value.is_null()).count();
     if link.key.full && nulls > 0 && nulls < key.len() {
@@ -25,7 +25,7 @@ pub fn key_to_ask(link: &Link, row: &[Datum]) -> SqlResult<Option<Vec<Datum>>> {
 }
 
 /// Fails with `23503` if the snapshot sees no referenced row with this key. Takes no locks.
-pub async fn is_there(link: &Link, key: &[Datum], snapshot: &Snapshot) -> SqlResult<()> {
+pub async fn check_key_visible(link: &ForeignKeyLink, key: &[Datum], snapshot: &Snapshot) -> SqlResult<()> {
     match find_parent(link, key, snapshot).await? {
         Some(_) => Ok(()),
         None => Err(not_there(link, key)),
@@ -35,13 +35,13 @@ pub async fn is_there(link: &Link, key: &[Datum], snapshot: &Snapshot) -> SqlRes
 /// Finds the referenced row with this key, and the foreign key link to the table that holds it. Other partitions are searched only
 /// if the expected one lacks the key.
 async fn find_parent<'l>(
-    link: &'l Link,
+    link: &'l ForeignKeyLink,
     key: &[Datum],
     snapshot: &Snapshot,
-) -> SqlResult<Option<(&'l Link, Rows)>> {
-    let expected = link.holder(key);
+) -> SqlResult<Option<(&'l ForeignKeyLink, Rows)>> {
+    let expected = link.link_for_key(key);
     let others =
-        link.all_holders().filter(move |other| !expected.is_some_and(|own| std::ptr::eq(own, *other)));
+        link.partition_links().filter(move |other| !expected.is_some_and(|own| std::ptr::eq(own, *other)));
     for holder in expected.into_iter().chain(others) {
         let rows = parent_rows(holder, key, snapshot).await?;
         if !rows.is_empty() {
@@ -52,7 +52,11 @@ async fn find_parent<'l>(
 }
 
 /// Locks the referenced row with this key FOR KEY SHARE. Fails with `23503` if there is no such row.
-pub(super) async fn must_be_there(of: &Link, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+pub(super) async fn lock_referenced_row(
+    of: &ForeignKeyLink,
+    key: &[Datum],
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
     // As in PostgreSQL, a transaction at REPEATABLE READ or above can reference only rows that its snapshot sees.
     let snapshot = if cx.txn.isolation().keeps_snapshot() { cx.txn.snapshot() } else { cx.txn.newest() };
     let Some((link, found)) = find_parent(of, key, &snapshot).await? else { return Err(not_there(of, key)) };
@@ -74,25 +78,29 @@ pub(super) async fn must_be_there(of: &Link, key: &[Datum], cx: &mut Cx<'_>) -> 
 /// The deferred form of [`must_be_there`], for a key that an earlier statement inserted. If the referencing rows have since been
 /// deleted, the check passes. With an index on the referencing columns, this is tested first, which avoids a lock wait; without
 /// one, only after the key turns out to be missing.
-pub(crate) async fn must_be_there_if_needed(link: &Link, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
-    if link.child_index.is_some() && !is_needed(link, key, cx).await? {
+pub(crate) async fn lock_referenced_row_if_used(
+    link: &ForeignKeyLink,
+    key: &[Datum],
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
+    if link.child_index.is_some() && !is_referenced(link, key, cx).await? {
         return Ok(());
     }
-    let Err(error) = must_be_there(link, key, cx).await else { return Ok(()) };
-    if error.sqlstate != sqlstate::FOREIGN_KEY_VIOLATION || is_needed(link, key, cx).await? {
+    let Err(error) = lock_referenced_row(link, key, cx).await else { return Ok(()) };
+    if error.sqlstate != sqlstate::FOREIGN_KEY_VIOLATION || is_referenced(link, key, cx).await? {
         return Err(error);
     }
     Ok(())
 }
 
-async fn is_needed(link: &Link, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<bool> {
+async fn is_referenced(link: &ForeignKeyLink, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<bool> {
     let newest = cx.txn.newest();
     Ok(!child_rows(link, key, &newest, 1).await?.is_empty())
 }
 
 /// Fails with `23503` if a row still references a key that was deleted or updated.
-pub async fn must_not_be_needed(
-    link: &Link,
+pub async fn check_not_referenced(
+    link: &ForeignKeyLink,
     key: &[Datum],
     action: ForeignAction,
     cx: &mut Cx<'_>,
@@ -125,7 +133,7 @@ pub async fn must_not_be_needed(
 }
 
 /// Formats a key as `(a, b)=(1, 2)`, using the column names of `table`.
-fn shown(link: &Link, table: &TableInfo, key: &[Datum]) -> String {
+fn shown(link: &ForeignKeyLink, table: &TableInfo, key: &[Datum]) -> String {
     let own = std::ptr::eq(table, &*link.child);
     let columns = if own { &link.key.columns } else { &link.key.parent_columns };
     let names: Vec<&str> = columns.iter().map(|n| table.columns[*n].name.as_str()).collect();
@@ -135,7 +143,7 @@ fn shown(link: &Link, table: &TableInfo, key: &[Datum]) -> String {
     format!("({})=({})", names.join(", "), values.join(", "))
 }
 
-fn refers_to_nothing(link: &Link) -> SqlError {
+fn refers_to_nothing(link: &ForeignKeyLink) -> SqlError {
     let (table, name) = (&link.child.name, &link.key.name);
     of_child(
         link,
@@ -143,12 +151,12 @@ fn refers_to_nothing(link: &Link) -> SqlError {
     )
 }
 
-fn not_there(link: &Link, key: &[Datum]) -> SqlError {
+fn not_there(link: &ForeignKeyLink, key: &[Datum]) -> SqlError {
     let key = shown(link, &link.child, key);
     refers_to_nothing(link).detail(format!("Key {key} is not present in table \"{}\".", link.parent.name))
 }
 
-fn still_needed(link: &Link, key: &[Datum]) -> SqlError {
+fn still_needed(link: &ForeignKeyLink, key: &[Datum]) -> SqlError {
     let (parent, child, name) = (&link.parent.name, &link.child.name, &link.key.name);
     let message = format!(
         "update or delete on table \"{parent}\" violates foreign key constraint \"{name}\" on table \"{child}\""
@@ -157,7 +165,7 @@ fn still_needed(link: &Link, key: &[Datum]) -> SqlError {
     of_child(link, message).detail(format!("Key {key} is still referenced from table \"{child}\"."))
 }
 
-fn of_child(link: &Link, message: String) -> SqlError {
+fn of_child(link: &ForeignKeyLink, message: String) -> SqlError {
     SqlError::new(sqlstate::FOREIGN_KEY_VIOLATION, message)
         .schema(link.child.schema.clone())
         .table(link.child.name.clone())

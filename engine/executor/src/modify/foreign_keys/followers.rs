@@ -3,47 +3,51 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Events, Firing};
-use sextant_query::bind::{Link, Referential, Triggers};
+use sextant_catalog::{TriggerEventSet, TriggerFiringTime};
+use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, Triggers};
 use sextant_values::SqlResult;
 
 use crate::Cx;
-use crate::modify::triggers::{ChangedRow, FireTriggers, Moved};
+use crate::modify::triggers::{ChangedRow, FireTriggers, TransitionTables};
 
 /// An implicit statement that a referential action has started on one table.
-struct Follower {
+struct CascadedStatement {
     table: u32,
-    event: Events,
+    event: TriggerEventSet,
     triggers: Arc<Triggers>,
     /// The foreign key columns, which a cascaded update assigns.
     set: Vec<usize>,
-    moved: Arc<Moved>,
+    moved: Arc<TransitionTables>,
 }
 
 /// The implicit statements that the referential actions of one client statement have started.
-pub(super) struct Followers {
+pub(super) struct CascadedStatements {
     /// The client statement's table and events; `moved` holds its transition tables. Actions of a self-referencing foreign key
     /// count as part of that statement.
-    own: Option<(u32, &'static [Events])>,
-    moved: Option<Arc<Moved>>,
-    begun: Vec<Follower>,
+    own: Option<(u32, &'static [TriggerEventSet])>,
+    moved: Option<Arc<TransitionTables>>,
+    begun: Vec<CascadedStatement>,
 }
 
-impl Followers {
-    pub(super) fn new(own: Option<(u32, &'static [Events])>, moved: Option<Arc<Moved>>) -> Followers {
-        Followers { own, moved, begun: Vec::new() }
+impl CascadedStatements {
+    pub(super) fn new(
+        own: Option<(u32, &'static [TriggerEventSet])>,
+        moved: Option<Arc<TransitionTables>>,
+    ) -> CascadedStatements {
+        CascadedStatements { own, moved, begun: Vec::new() }
     }
 
     /// Prepares for an action on the referencing table, and fires its BEFORE STATEMENT triggers the first time. Returns the
     /// transition tables in which to record the modified rows.
     pub(super) async fn begin(
         &mut self,
-        link: &Link,
+        link: &ForeignKeyLink,
         deletes: bool,
-        referential: &Referential,
+        referential: &ForeignKeyGraph,
         cx: &mut Cx<'_>,
-    ) -> SqlResult<Option<Arc<Moved>>> {
-        let (table, event) = (link.owner.oid, if deletes { Events::DELETE } else { Events::UPDATE });
+    ) -> SqlResult<Option<Arc<TransitionTables>>> {
+        let (table, event) =
+            (link.owner.oid, if deletes { TriggerEventSet::DELETE } else { TriggerEventSet::UPDATE });
         let Some(triggers) = referential.triggers.get(&table) else { return Ok(None) };
         if self.own.is_some_and(|(own, events)| own == table && events.contains(&event)) {
             return Ok(self.moved.clone());
@@ -52,26 +56,34 @@ impl Followers {
             return Ok(Some(begun.moved.clone()));
         }
         let of_owner = |n: &usize| link.owner.column(&link.child.columns[*n].name);
-        let (set, moved) =
-            (link.key.columns.iter().filter_map(of_owner).collect::<Vec<_>>(), Arc::<Moved>::default());
-        triggers.statement(Firing::Before, event, Some(&set), None, cx).await?;
-        self.begun.push(Follower { table, event, triggers: triggers.clone(), set, moved: moved.clone() });
+        let (set, moved) = (
+            link.key.columns.iter().filter_map(of_owner).collect::<Vec<_>>(),
+            Arc::<TransitionTables>::default(),
+        );
+        triggers.statement(TriggerFiringTime::Before, event, Some(&set), None, cx).await?;
+        self.begun.push(CascadedStatement {
+            table,
+            event,
+            triggers: triggers.clone(),
+            set,
+            moved: moved.clone(),
+        });
         Ok(Some(moved))
     }
 
-    fn find(&self, table: u32, event: Events) -> Option<&Follower> {
+    fn find(&self, table: u32, event: TriggerEventSet) -> Option<&CascadedStatement> {
         self.begun.iter().find(|one| (one.table, one.event) == (table, event))
     }
 
     /// Returns the transition tables of the implicit statement that modified this row.
-    pub(super) fn moved_with(&self, row: &ChangedRow) -> Option<&Moved> {
+    pub(super) fn moved_with(&self, row: &ChangedRow) -> Option<&TransitionTables> {
         self.find(row.triggers.relation.2, row.event).map(|one| &*one.moved)
     }
 
     /// Fires the AFTER STATEMENT triggers of all implicit statements.
     pub(super) async fn end(self, cx: &mut Cx<'_>) -> SqlResult<()> {
-        for Follower { event, triggers, set, moved, .. } in self.begun {
-            triggers.statement(Firing::After, event, Some(&set), Some(&moved), cx).await?;
+        for CascadedStatement { event, triggers, set, moved, .. } in self.begun {
+            triggers.statement(TriggerFiringTime::After, event, Some(&set), Some(&moved), cx).await?;
         }
         Ok(())
     }

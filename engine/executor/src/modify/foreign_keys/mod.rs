@@ -25,34 +25,34 @@ mod waiting;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use act::act;
-use check::must_be_there;
-pub(crate) use check::must_be_there_if_needed;
-pub use check::{is_there, key_to_ask, must_not_be_needed};
-use followers::Followers;
+use act::apply_action;
+use check::lock_referenced_row;
+pub(crate) use check::lock_referenced_row_if_used;
+pub use check::{check_key_visible, check_not_referenced, referenced_key};
+use followers::CascadedStatements;
 use rows::{encoded, same_key, same_text};
-use sextant_catalog::deferred::Deferred;
-use sextant_catalog::{Events, ForeignAction, TableInfo};
-use sextant_query::bind::{Link, Linked, Referential, Triggers};
+use sextant_catalog::deferred::DeferredChecks;
+use sextant_catalog::{ForeignAction, TableInfo, TriggerEventSet};
+use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, Triggers};
 use sextant_tables::turn;
 use sextant_values::{Datum, SqlResult};
-use waiting::Waiting;
+use waiting::TriggerSpill;
 
 use super::leaves::Leaves;
-use super::triggers::{ChangedRow, Moved};
+use super::triggers::{ChangedRow, TransitionTables};
 use crate::Cx;
-use crate::modify::deferred::Check;
+use crate::modify::deferred::DeferredCheck;
 use crate::modify::triggers::FireTriggers;
 
 /// A pending foreign key check, referential action or AFTER ROW trigger event.
-enum Todo {
+enum AfterEvent {
     /// A new referencing key, which must exist in the referenced table.
-    Refers(Arc<Link>, Vec<Datum>),
+    Refers(Arc<ForeignKeyLink>, Vec<Datum>),
     /// A referenced key that was deleted or updated.
-    Gone { link: Arc<Link>, old: Vec<Datum>, new: Option<Vec<Datum>>, action: ForeignAction },
+    Gone { link: Arc<ForeignKeyLink>, old: Vec<Datum>, new: Option<Vec<Datum>>, action: ForeignAction },
     /// After SET DEFAULT, checks that the removed key is unreferenced, because the default may equal that key. As in PostgreSQL,
     /// this runs at once even for a deferred constraint: the rows' keys did not change, so no later check is queued.
-    StillNeeded(Arc<Link>, Vec<Datum>),
+    StillNeeded(Arc<ForeignKeyLink>, Vec<Datum>),
     /// The AFTER ROW triggers of a modified row.
     Fire(Box<ChangedRow>),
     /// The AFTER ROW triggers of this many rows, which are next in the spill file.
@@ -61,29 +61,29 @@ enum Todo {
 
 /// The foreign key checks, referential actions and AFTER triggers that a statement has queued.
 #[derive(Default)]
-pub struct Changes {
-    todo: Vec<Todo>,
+pub struct AfterEventQueue {
+    todo: Vec<AfterEvent>,
     /// The keys whose existence check is already queued, by constraint OID.
     asked: BTreeSet<(u32, Vec<u8>)>,
     /// The assigned columns of the updated rows that are recorded next.
-    pub set: Option<Arc<[usize]>>,
+    pub assigned_columns: Option<Arc<[usize]>>,
     /// The statement's transition tables, if a trigger uses them.
-    pub moved: Option<Arc<Moved>>,
+    pub transition_tables: Option<Arc<TransitionTables>>,
     /// Whether the target has partitions or child tables. If so, transition tables are filled by [`Changes::note_shared`].
-    pub is_divided: bool,
+    pub has_child_tables: bool,
     /// For an action on a partition: the partitioned table whose triggers get the rows as transition tables.
     owner: Option<Arc<TableInfo>>,
     /// The OID of the target table and the statement's events, if that table has triggers.
-    pub statement: Option<(u32, &'static [Events])>,
+    pub statement: Option<(u32, &'static [TriggerEventSet])>,
     /// The trigger events that have spilled to disk.
-    waiting: Waiting,
+    waiting: TriggerSpill,
 }
 
-impl Changes {
+impl AfterEventQueue {
     /// Queues the checks and triggers for a row that was inserted (no `old`), updated or deleted (no `new`).
-    pub fn note(
+    pub fn record_row_change(
         &mut self,
-        referential: &Referential,
+        referential: &ForeignKeyGraph,
         table: u32,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
@@ -98,39 +98,44 @@ impl Changes {
         }
         self.note_for_owner(referential, old.map(|row| (table, row)), new.map(|row| (table, row)));
         if let Some(triggers) = referential.triggers.get(&table) {
-            if triggers.want_tables() && !self.is_divided {
-                triggers.note_moved(self.moved.get_or_insert_default(), old, new);
+            if triggers.uses_transition_tables() && !self.has_child_tables {
+                triggers.note_moved(self.transition_tables.get_or_insert_default(), old, new);
             }
-            let fired = ChangedRow::of(triggers, old, new, self.set.as_ref());
+            let fired = ChangedRow::of(triggers, old, new, self.assigned_columns.as_ref());
             self.waiting.count(fired.as_ref());
-            self.todo.extend(fired.map(|fired| Todo::Fire(Box::new(fired))));
+            self.todo.extend(fired.map(|fired| AfterEvent::Fire(Box::new(fired))));
         }
         Ok(())
     }
 
     /// Adds a row of a partition or child table to the target table's transition tables, in the target's column order.
-    pub fn note_shared(
+    pub fn record_transition_row(
         &mut self,
         triggers: Option<&Arc<Triggers>>,
         leaves: &Leaves,
         old: Option<(usize, &[Datum])>,
         new: Option<(usize, &[Datum])>,
     ) {
-        let Some(triggers) = triggers.filter(|all| self.is_divided && all.want_tables()) else { return };
-        let shared = |row: Option<(usize, &[Datum])>| row.map(|(n, row)| leaves.get(n).shared(row.to_vec()));
-        let moved = self.moved.get_or_insert_default();
+        let Some(triggers) = triggers.filter(|all| self.has_child_tables && all.uses_transition_tables())
+        else {
+            return;
+        };
+        let shared =
+            |row: Option<(usize, &[Datum])>| row.map(|(n, row)| leaves.get(n).to_target_layout(row.to_vec()));
+        let moved = self.transition_tables.get_or_insert_default();
         triggers.note_moved(moved, shared(old).as_deref(), shared(new).as_deref());
     }
 
     /// Adds a partition's row to the transition tables of [`Changes::owner`].
     fn note_for_owner(
         &mut self,
-        referential: &Referential,
+        referential: &ForeignKeyGraph,
         old: Option<(u32, &[Datum])>,
         new: Option<(u32, &[Datum])>,
     ) {
         let Some(owner) = &self.owner else { return };
-        let Some(triggers) = referential.triggers.get(&owner.oid).filter(|all| all.want_tables()) else {
+        let Some(triggers) = referential.triggers.get(&owner.oid).filter(|all| all.uses_transition_tables())
+        else {
             return;
         };
         let of_owner = |(table, row): (u32, &[Datum])| -> Option<Vec<Datum>> {
@@ -139,41 +144,42 @@ impl Changes {
             Some(places.map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect())
         };
         let (old, new) = (old.and_then(of_owner), new.and_then(of_owner));
-        triggers.note_moved(self.moved.get_or_insert_default(), old.as_deref(), new.as_deref());
+        triggers.note_moved(self.transition_tables.get_or_insert_default(), old.as_deref(), new.as_deref());
     }
 
     /// Queues the checks and triggers for a row that moved from one partition to another.
-    pub(crate) fn note_moved(
+    pub(crate) fn record_row_move(
         &mut self,
-        referential: &Referential,
+        referential: &ForeignKeyGraph,
         (from, old): (u32, &[Datum]),
         (to, new): (u32, &[Datum]),
     ) -> SqlResult<()> {
         self.note_for_owner(referential, Some((from, old)), Some((to, new)));
         let there = referential.tables.get(&to);
         if let Some(linked) = referential.tables.get(&from) {
-            let same = |link: &Link| there?.referred.iter().find(|other| other.key.oid == link.key.oid);
+            let same =
+                |link: &ForeignKeyLink| there?.incoming.iter().find(|other| other.key.oid == link.key.oid);
             self.note_keys_gone(linked, old, &|link| same(link).map(|there| there.key_of(new)));
         }
         for (table, old, new) in [(from, Some(old), None), (to, None, Some(new))] {
             let fired = referential.triggers.get(&table).and_then(|all| ChangedRow::of(all, old, new, None));
             self.waiting.count(fired.as_ref());
-            self.todo.extend(fired.map(|fired| Todo::Fire(Box::new(fired))));
+            self.todo.extend(fired.map(|fired| AfterEvent::Fire(Box::new(fired))));
         }
         there.map_or(Ok(()), |linked| self.note_new(linked, None, new))
     }
 
-    fn note_gone(&mut self, linked: &Linked, old: &[Datum], new: Option<&[Datum]>) {
+    fn note_gone(&mut self, linked: &TableForeignKeys, old: &[Datum], new: Option<&[Datum]>) {
         self.note_keys_gone(linked, old, &|link| new.map(|new| link.key_of(new)));
     }
 
     fn note_keys_gone(
         &mut self,
-        linked: &Linked,
+        linked: &TableForeignKeys,
         old: &[Datum],
-        new_key: &dyn Fn(&Link) -> Option<Vec<Datum>>,
+        new_key: &dyn Fn(&ForeignKeyLink) -> Option<Vec<Datum>>,
     ) {
-        for link in &linked.referred {
+        for link in &linked.incoming {
             let (before, after) = (link.key_of(old), new_key(link));
             // Referential actions also run when the new key is equal but has a different text form, such as 1.0 and 1.00.
             let stays = after.as_ref().is_some_and(|after| {
@@ -184,20 +190,20 @@ impl Changes {
                 continue;
             }
             let action = if after.is_some() { link.key.on_update } else { link.key.on_delete };
-            self.todo.push(Todo::Gone { link: link.clone(), old: before, new: after, action });
+            self.todo.push(AfterEvent::Gone { link: link.clone(), old: before, new: after, action });
         }
     }
 
-    fn note_new(&mut self, linked: &Linked, old: Option<&[Datum]>, new: &[Datum]) -> SqlResult<()> {
-        for link in &linked.refers {
-            let Some(key) = key_to_ask(link, new)? else { continue };
+    fn note_new(&mut self, linked: &TableForeignKeys, old: Option<&[Datum]>, new: &[Datum]) -> SqlResult<()> {
+        for link in &linked.outgoing {
+            let Some(key) = referenced_key(link, new)? else { continue };
             if let Some(old) = old
                 && same_key(link, &link.parent_key(old)?, &key)
             {
                 continue;
             }
             if self.asked.insert((link.key.oid, encoded(link, &key))) {
-                self.todo.push(Todo::Refers(link.clone(), key));
+                self.todo.push(AfterEvent::Refers(link.clone(), key));
             }
         }
         Ok(())
@@ -209,58 +215,68 @@ impl Changes {
     }
 
     /// Runs all queued checks, referential actions and AFTER ROW triggers.
-    pub async fn settle(self, referential: &Referential, cx: &mut Cx<'_>) -> SqlResult<()> {
-        let (mut stack, moved) = (self.todo, self.moved);
+    pub async fn run_queued(self, referential: &ForeignKeyGraph, cx: &mut Cx<'_>) -> SqlResult<()> {
+        let (mut stack, moved) = (self.todo, self.transition_tables);
         let mut stored = self.waiting.read().await?;
         stack.reverse();
         // Triggers for rows modified by referential actions fire after those for the statement's own rows.
         let mut behind = VecDeque::new();
-        let mut followers = Followers::new(self.statement, moved.clone());
+        let mut followers = CascadedStatements::new(self.statement, moved.clone());
         while let Some(todo) = stack.pop().or_else(|| behind.pop_front()) {
-            turn::give_way().await;
+            turn::yield_if_due().await;
             // Start a new command, so that the changes so far are visible and their rows can be modified again.
             cx.txn.begin_statement();
             match todo {
-                Todo::Refers(link, key) if waits(&link, cx) => {
+                AfterEvent::Refers(link, key) if is_deferred(&link, cx) => {
                     let timing = link.key.timing;
-                    Deferred::of(cx.txn).ask(Check::Refers(link, key), timing);
+                    DeferredChecks::of(cx.txn).enqueue(DeferredCheck::KeyExists(link, key), timing);
                 }
-                Todo::Refers(link, key) => must_be_there(&link, &key, cx).await?,
-                Todo::Gone { link, old, new, action } if action.changes() => {
+                AfterEvent::Refers(link, key) => lock_referenced_row(&link, &key, cx).await?,
+                AfterEvent::Gone { link, old, new, action } if action.changes() => {
                     let deletes = action == ForeignAction::Cascade && new.is_none();
                     let moved = followers.begin(&link, deletes, referential, cx).await?;
                     let owner = (link.owner.oid != link.child.oid).then(|| link.owner.clone());
                     let (set, is_divided) = (Some(link.key.columns[..].into()), owner.is_some());
-                    let mut made = Changes { moved, set, is_divided, owner, ..Changes::default() };
-                    act(&link, &old, new.as_deref(), action, referential, &mut made, cx).await?;
+                    let mut made = AfterEventQueue {
+                        transition_tables: moved,
+                        assigned_columns: set,
+                        has_child_tables: is_divided,
+                        owner,
+                        ..AfterEventQueue::default()
+                    };
+                    apply_action(&link, &old, new.as_deref(), action, referential, &mut made, cx).await?;
                     if action == ForeignAction::SetDefault {
-                        made.todo.push(Todo::StillNeeded(link, old));
+                        made.todo.push(AfterEvent::StillNeeded(link, old));
                     }
-                    let is_fired = |todo: &Todo| matches!(todo, Todo::Fire(_));
+                    let is_fired = |todo: &AfterEvent| matches!(todo, AfterEvent::Fire(_));
                     let (fired, made): (Vec<_>, Vec<_>) = made.todo.into_iter().partition(is_fired);
                     behind.extend(fired);
                     stack.extend(made.into_iter().rev());
                 }
-                Todo::Fire(row) => {
+                AfterEvent::Fire(row) => {
                     let moved = followers.moved_with(&row).or(moved.as_deref());
                     row.fire(moved, cx).await?;
                 }
-                Todo::FireStored(count) => {
+                AfterEvent::FireStored(count) => {
                     if count > 1 {
-                        stack.push(Todo::FireStored(count - 1));
+                        stack.push(AfterEvent::FireStored(count - 1));
                     }
                     let row = stored.next(referential).await?;
                     row.fire(moved.as_deref(), cx).await?;
                 }
-                Todo::StillNeeded(link, old) => {
-                    must_not_be_needed(&link, &old, ForeignAction::NoAction, cx).await?;
+                AfterEvent::StillNeeded(link, old) => {
+                    check_not_referenced(&link, &old, ForeignAction::NoAction, cx).await?;
                 }
                 // Only NO ACTION can be deferred; RESTRICT is always checked at once.
-                Todo::Gone { link, old, action: ForeignAction::NoAction, .. } if waits(&link, cx) => {
+                AfterEvent::Gone { link, old, action: ForeignAction::NoAction, .. }
+                    if is_deferred(&link, cx) =>
+                {
                     let timing = link.key.timing;
-                    Deferred::of(cx.txn).ask(Check::Gone(link, old), timing);
+                    DeferredChecks::of(cx.txn).enqueue(DeferredCheck::KeyUnreferenced(link, old), timing);
                 }
-                Todo::Gone { link, old, action, .. } => must_not_be_needed(&link, &old, action, cx).await?,
+                AfterEvent::Gone { link, old, action, .. } => {
+                    check_not_referenced(&link, &old, action, cx).await?
+                }
             }
         }
         followers.end(cx).await
@@ -268,10 +284,10 @@ impl Changes {
 }
 
 /// Whether the foreign key's check is deferred until COMMIT.
-fn waits(link: &Link, cx: &Cx<'_>) -> bool {
+fn is_deferred(link: &ForeignKeyLink, cx: &Cx<'_>) -> bool {
     let timing = link.key.timing;
-    match cx.txn.attached::<Deferred>() {
-        Some(deferred) => deferred.waits(link.key.oid, timing),
+    match cx.txn.attached::<DeferredChecks>() {
+        Some(deferred) => deferred.is_deferred(link.key.oid, timing),
         None => timing.is_deferred(),
     }
 }

@@ -1,14 +1,14 @@
 //! Finds the referenced and referencing rows of a foreign key, and compares key values.
 
 use sextant_catalog::{IndexInfo, relation, stored};
-use sextant_query::bind::Link;
+use sextant_query::bind::ForeignKeyLink;
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::Snapshot;
 use sextant_values::{Datum, Formatting, SqlResult, SqlType, compare, key, oids, text_of};
 
 /// Returns the referenced row with this key, if there is one.
 pub(super) async fn parent_rows(
-    link: &Link,
+    link: &ForeignKeyLink,
     key: &[Datum],
     snapshot: &Snapshot,
 ) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
@@ -20,7 +20,7 @@ pub(super) async fn parent_rows(
 
 /// Returns up to `limit` rows that reference this key.
 pub(super) async fn child_rows(
-    link: &Link,
+    link: &ForeignKeyLink,
     key: &[Datum],
     snapshot: &Snapshot,
     limit: usize,
@@ -70,20 +70,20 @@ pub(super) fn as_integer(value: &Datum, ty: SqlType) -> Option<Datum> {
     }
 }
 
-pub(super) fn same_key(link: &Link, a: &[Datum], b: &[Datum]) -> bool {
+pub(super) fn same_key(link: &ForeignKeyLink, a: &[Datum], b: &[Datum]) -> bool {
     let ty = |n: &usize| link.parent.columns[*n].ty;
     let mut pairs = a.iter().zip(b).zip(link.key.parent_columns.iter().map(ty));
     pairs.all(|((a, b), ty)| compare(a, b, ty) == Some(std::cmp::Ordering::Equal))
 }
 
 /// Whether two equal keys also have the same text form.
-pub(super) fn same_text(link: &Link, a: &[Datum], b: &[Datum]) -> bool {
+pub(super) fn same_text(link: &ForeignKeyLink, a: &[Datum], b: &[Datum]) -> bool {
     let text = |value: &Datum, n: usize| text_of(value, link.parent.columns[n].ty, &Formatting::default());
     let mut pairs = a.iter().zip(b).zip(&link.key.parent_columns);
     pairs.all(|((a, b), n)| a.as_i64().is_some() || text(a, *n) == text(b, *n))
 }
 
-pub(super) fn encoded(link: &Link, values: &[Datum]) -> Vec<u8> {
+pub(super) fn encoded(link: &ForeignKeyLink, values: &[Datum]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for (value, n) in values.iter().zip(&link.key.parent_columns) {
         key::encode(value, link.parent.columns[*n].ty, Default::default(), &mut bytes);

@@ -1,18 +1,18 @@
 //! Spills the queue of AFTER ROW trigger events to a temporary file when it exceeds `work_mem`. Triggers fire in queue order, so
 //! the file is read once, sequentially.
 
-use sextant_catalog::Events;
-use sextant_query::bind::Referential;
+use sextant_catalog::TriggerEventSet;
+use sextant_query::bind::ForeignKeyGraph;
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType};
 
-use super::{Changes, Todo};
+use super::{AfterEvent, AfterEventQueue};
 use crate::modify::triggers::ChangedRow;
-use crate::spill::{Spool, StoredRows, budget_of, held};
+use crate::spill::{SpilledRowReader, Spool, budget_of, row_size};
 
 /// The spill state of a statement's AFTER ROW trigger events.
 #[derive(Default)]
-pub(super) struct Waiting {
+pub(super) struct TriggerSpill {
     /// The size of the trigger events in memory, in bytes.
     held: usize,
     /// The number of queue entries that earlier spills have already processed.
@@ -20,23 +20,23 @@ pub(super) struct Waiting {
     spool: Option<Spool>,
 }
 
-impl Waiting {
+impl TriggerSpill {
     pub(super) fn count(&mut self, row: Option<&ChangedRow>) {
-        let size = |row: &Option<Vec<Datum>>| row.as_deref().map_or(0, held);
+        let size = |row: &Option<Vec<Datum>>| row.as_deref().map_or(0, row_size);
         self.held += row.map_or(0, |row| size_of::<ChangedRow>() + size(&row.old) + size(&row.new));
     }
 
-    pub(super) async fn read(self) -> SqlResult<Read> {
-        Ok(Read(match self.spool {
+    pub(super) async fn read(self) -> SqlResult<TriggerSpillReader> {
+        Ok(TriggerSpillReader(match self.spool {
             Some(spool) => Some(spool.finish().await?.read(0, 0)),
             None => None,
         }))
     }
 }
 
-impl Changes {
+impl AfterEventQueue {
     /// Spills the queued trigger events if they exceed `work_mem`. The caller must call this periodically.
-    pub async fn relieve(&mut self, db: &OpenDatabase, ctx: &SessionContext) -> SqlResult<()> {
+    pub async fn spill_if_needed(&mut self, db: &OpenDatabase, ctx: &SessionContext) -> SqlResult<()> {
         // Less than 1 MiB of events is not worth a file, however small `work_mem` is.
         const LEAST: usize = 1 << 20;
         let limit = ctx.session().memory("work_mem").map_or(4 << 20, |kb| kb << 10).max(LEAST);
@@ -49,14 +49,14 @@ impl Changes {
             None => self.waiting.spool.insert(Spool::new(&budget_of(&db.spill, ctx))?),
         };
         for todo in self.todo.split_off(self.waiting.seen) {
-            let Todo::Fire(row) = todo else {
+            let AfterEvent::Fire(row) = todo else {
                 self.todo.push(todo);
                 continue;
             };
             spool.push(&record(*row)).await?;
             match self.todo.last_mut() {
-                Some(Todo::FireStored(count)) => *count += 1,
-                _ => self.todo.push(Todo::FireStored(1)),
+                Some(AfterEvent::FireStored(count)) => *count += 1,
+                _ => self.todo.push(AfterEvent::FireStored(1)),
             }
         }
         self.waiting.seen = self.todo.len();
@@ -78,10 +78,10 @@ fn record(row: ChangedRow) -> Vec<Datum> {
 }
 
 /// A reader of spilled trigger events.
-pub(super) struct Read(Option<StoredRows>);
+pub(super) struct TriggerSpillReader(Option<SpilledRowReader>);
 
-impl Read {
-    pub(super) async fn next(&mut self, referential: &Referential) -> SqlResult<ChangedRow> {
+impl TriggerSpillReader {
+    pub(super) async fn next(&mut self, referential: &ForeignKeyGraph) -> SqlResult<ChangedRow> {
         let lost = || SqlError::internal("could not read a spilled AFTER trigger event");
         let mut row = match &mut self.0 {
             Some(rows) => rows.next_row().await?.ok_or_else(lost)?,
@@ -95,12 +95,12 @@ impl Read {
             set.as_array().map(|set| set.items.iter().filter_map(|n| Some(n.as_i64()? as usize)).collect());
         let mut values = row.split_off(4);
         let new = values.split_off(usize::try_from(old).unwrap_or(0));
-        let event = Events(event);
+        let event = TriggerEventSet(event);
         Ok(ChangedRow {
             triggers,
             event,
             old: (old >= 0).then_some(values),
-            new: (event != Events::DELETE).then_some(new),
+            new: (event != TriggerEventSet::DELETE).then_some(new),
             set,
         })
     }

@@ -27,7 +27,7 @@ async fn cache() -> (Arc<TestStore>, Arc<BufferPool>) {
 /// Waits until no prefetch is in flight.
 async fn settled(pool: &BufferPool) {
     for _ in 0..1000 {
-        if pool.ahead.load(Relaxed) == 0 {
+        if pool.prefetches_in_flight.load(Relaxed) == 0 {
             return;
         }
         tokio::time::sleep(Duration::from_millis(5)).await;
@@ -91,7 +91,7 @@ async fn no_more_than_a_share_of_the_cache_is_on_its_way() {
     pool.read_ahead(&pages(100..105), 0);
     pool.read_ahead(&pages(100..200), 0);
     pool.read_ahead(&pages(300..400), 0);
-    assert_eq!(pool.ahead.load(Relaxed), 64 / crate::buffer::ahead::SHARE);
+    assert_eq!(pool.prefetches_in_flight.load(Relaxed), 64 / crate::buffer::ahead::SHARE);
     store.gate.add_permits(permits);
     settled(&pool).await;
     assert_eq!(store.reads_of_several.load(Relaxed), before + 2);
@@ -119,7 +119,7 @@ async fn scan(pool: &Arc<BufferPool>, table: std::ops::Range<u64>) {
         if page % 4 == 0 {
             pool.read_ahead(&pages(page..table.end.min(page + 4)), in_all);
         }
-        let guest = pool.run(|| Ok(pool.read(PageId(page))?.guest())).await.expect("read");
+        let guest = pool.run(|| Ok(pool.read(PageId(page))?.bulk_read_location())).await.expect("read");
         guest.into_iter().for_each(|spot| pool.let_go(spot));
     }
     settled(pool).await;
@@ -145,7 +145,9 @@ async fn a_guest_that_somebody_else_uses_stays() {
     scan(&pool, 1000..1090).await;
     pool.read_ahead(&pages(2000..2004), 90);
     settled(&pool).await;
-    let guests = (2000..2004).filter_map(|page| pool.read(PageId(page)).ok()?.guest()).collect::<Vec<_>>();
+    let guests = (2000..2004)
+        .filter_map(|page| pool.read(PageId(page)).ok()?.bulk_read_location())
+        .collect::<Vec<_>>();
     assert!(!guests.is_empty());
     for _ in 0..3 {
         assert!(pool.read(guests[0].page).is_ok());

@@ -1,8 +1,8 @@
 //! Parses DDL for aggregates, operators and casts.
 
 use crate::ast::{
-    AggregateParameters, At, CreateAggregate, CreateCast, CreateOperator, DefinitionOption,
-    FunctionParameter, FunctionSignature, OperatorSignature, ParameterMode, Statement,
+    AggregateParameters, CreateAggregate, CreateCast, CreateOperator, DefinitionOption, FunctionParameter,
+    FunctionSignature, OperatorSignature, ParameterMode, SourcePosition, Statement,
 };
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
@@ -27,7 +27,7 @@ impl Parser<'_> {
             if !matches!(p.kind(), TokenKind::Identifier | TokenKind::QuotedIdentifier) {
                 return Err(p.unexpected());
             }
-            let at = p.at();
+            let at = p.next_token_position();
             let name = p.identifier()?;
             p.expect_sign(Sign::Equal)?;
             Ok(DefinitionOption { name, value: Some(p.definition_value()?), at })
@@ -61,7 +61,7 @@ impl Parser<'_> {
         match ordered {
             [one] if one.mode == ParameterMode::Variadic && one.ty == last.ty => Ok(()),
             _ => {
-                let at = ordered.first().map_or(At::default(), |first| first.ty.name.at);
+                let at = ordered.first().map_or(SourcePosition::default(), |first| first.ty.name.at);
                 let message = "an ordered-set aggregate with a VARIADIC direct argument must have one VARIADIC \
                                aggregated argument of the same data type";
                 Err(self.unsupported(message, at))
@@ -98,7 +98,7 @@ impl Parser<'_> {
         self.parenthesised(|p| {
             let left = p.operand_type()?;
             if left.is_some() && p.is_sign(Sign::RightParen) {
-                let mut error = p.refuse("missing argument", p.at());
+                let mut error = p.error_at("missing argument", p.next_token_position());
                 error.hint = Some("Use NONE to denote the missing argument of a unary operator.".to_owned());
                 return Err(error);
             }
@@ -120,7 +120,7 @@ impl Parser<'_> {
         if self.eat(K::Without) {
             self.expect(K::Function)?;
         } else {
-            self.expect_unbound(K::With)?;
+            self.expect_plain_keyword(K::With)?;
             inout = self.eat(K::Inout);
             if !inout {
                 self.expect(K::Function)?;

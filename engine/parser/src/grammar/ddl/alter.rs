@@ -141,7 +141,7 @@ impl Parser<'_> {
         if self.is_common_change(kind, allowed) {
             self.common_change(kind, object, allowed)
         } else {
-            self.other(tag)
+            self.skip_statement(tag)
         }
     }
 

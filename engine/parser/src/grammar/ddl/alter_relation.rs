@@ -17,7 +17,7 @@ impl Parser<'_> {
         };
         if let Some(tag) = in_tablespace.filter(|_| self.is(K::All)) {
             self.expect_all(&[K::All, K::In, K::Tablespace])?;
-            return self.other(tag);
+            return self.skip_statement(tag);
         }
         let if_exists = self.if_exists();
         let table = match kind {

@@ -1,6 +1,6 @@
 //! Parses the subcommands of ALTER TABLE, which other relation kinds share.
 
-use super::constraint::Allowed;
+use super::constraint::AllowedAttributes;
 use crate::ast::{AlterTableAction as Action, FiringState, ReplicaIdentity, TriggerSelection};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
@@ -50,7 +50,7 @@ impl Parser<'_> {
                 Ok(Action::OfType(self.object_name()?))
             }
             K::Not => {
-                self.expect_unbound(K::Not)?;
+                self.expect_plain_keyword(K::Not)?;
                 self.expect(K::Of)?;
                 Ok(Action::NotOf)
             }
@@ -130,7 +130,7 @@ impl Parser<'_> {
         self.expect(K::Alter)?;
         if self.eat(K::Constraint) {
             let name = self.identifier()?;
-            let timing = self.constraint_timing("FOREIGN KEY", Allowed::Deferrable)?.0;
+            let timing = self.constraint_timing("FOREIGN KEY", AllowedAttributes::Deferrable)?.0;
             return Ok(Action::AlterConstraint { name, timing });
         }
         self.eat(K::Column);
@@ -169,14 +169,14 @@ impl Parser<'_> {
 
     /// Parses `ALTER COLUMN number SET STATISTICS` for an index.
     fn alter_numbered_column(&mut self) -> Parse<Action> {
-        let at = self.at();
+        let at = self.next_token_position();
         let number = self.integer()?;
         self.expect_all(&[K::Set, K::Statistics])?;
         let target = self.small_integer()?;
         match i16::try_from(number) {
             Ok(number) if number > 0 => Ok(Action::SetStatisticsByNumber { number, target }),
             _ => {
-                let mut error = self.refuse("column number must be in range from 1 to 32767", at);
+                let mut error = self.error_at("column number must be in range from 1 to 32767", at);
                 error.code = SyntaxErrorCode::Other("22023");
                 Err(error)
             }
@@ -325,7 +325,7 @@ impl Parser<'_> {
         let options = self.relation_options()?;
         if options.iter().any(|option| option.value.is_some()) {
             let message = "RESET must not include values for parameters";
-            self.refuse_later(SyntaxError::new(message, SyntaxErrorCode::Syntax));
+            self.defer_error(SyntaxError::new(message, SyntaxErrorCode::Syntax));
         }
         Ok(options.into_iter().map(|option| option.name).collect())
     }

@@ -1,15 +1,15 @@
 //! Parses column definitions and column constraints in CREATE TABLE and ALTER TABLE.
 
 use crate::ast::{
-    At, ColumnConstraint, ColumnConstraintKind, ColumnDefinition, ConstraintTiming, IndexParameters,
-    ObjectName,
+    ColumnConstraint, ColumnConstraintKind, ColumnDefinition, ConstraintTiming, IndexParameters, ObjectName,
+    SourcePosition,
 };
-use crate::error::{Refusal, SyntaxError, SyntaxErrorCode};
+use crate::error::{BoxedSyntaxError, SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 /// Whether a constraint list belongs to a column or to a domain.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Constrained {
+pub(crate) enum ConstraintOwner {
     Column,
     Domain,
 }
@@ -33,23 +33,23 @@ struct Seen {
 impl Parser<'_> {
     /// Parses `name type constraints` (columnDef).
     pub(crate) fn column_definition(&mut self) -> Parse<ColumnDefinition> {
-        let at = self.at();
+        let at = self.next_token_position();
         let name = self.identifier()?;
         let ty = Some(self.type_name()?);
         let compression = if self.eat(K::Compression) { Some(self.identifier_or_default()?) } else { None };
         let foreign_options = self.foreign_options()?;
-        let (constraints, collation) = self.column_constraints(Constrained::Column)?;
+        let (constraints, collation) = self.column_constraints(ConstraintOwner::Column)?;
         Ok(ColumnDefinition { name, ty, compression, foreign_options, collation, constraints, at })
     }
 
     /// Parses `name [WITH OPTIONS] constraints` for a column whose type is already known (columnOptions).
     pub(crate) fn typed_column(&mut self) -> Parse<ColumnDefinition> {
-        let at = self.at();
+        let at = self.next_token_position();
         let name = self.identifier()?;
-        if self.eat_unbound(K::With) {
+        if self.eat_plain_keyword(K::With) {
             self.expect(K::Options)?;
         }
-        let (constraints, collation) = self.column_constraints(Constrained::Column)?;
+        let (constraints, collation) = self.column_constraints(ConstraintOwner::Column)?;
         Ok(ColumnDefinition {
             name,
             ty: None,
@@ -69,24 +69,24 @@ impl Parser<'_> {
     /// Parses constraints and COLLATE, in any order (ColQualList).
     pub(crate) fn column_constraints(
         &mut self,
-        of: Constrained,
+        of: ConstraintOwner,
     ) -> Parse<(Vec<ColumnConstraint>, Option<ObjectName>)> {
         let mut constraints: Vec<ColumnConstraint> = Vec::new();
         let mut collation = None;
         let mut seen = Seen::default();
         // PostgreSQL reports a duplicate COLLATE only after it has parsed the whole list.
-        let mut error: Option<Refusal> = None;
+        let mut error: Option<BoxedSyntaxError> = None;
         loop {
-            let at = self.at();
+            let at = self.next_token_position();
             if self.eat(K::Collate) {
                 let name = self.object_name()?;
                 if collation.is_some() {
-                    error.get_or_insert_with(|| self.refuse("multiple COLLATE clauses not allowed", at));
+                    error.get_or_insert_with(|| self.error_at("multiple COLLATE clauses not allowed", at));
                 }
                 collation = Some(name);
             } else if let Some(timing) = self.column_timing()? {
                 if let Err(refusal) = self.set_timing(of, constraints.last_mut(), &mut seen, timing, at) {
-                    self.refuse_later(refusal);
+                    self.defer_error(refusal);
                 }
             } else if let Some(constraint) = self.column_constraint()? {
                 constraints.push(constraint);
@@ -118,13 +118,13 @@ impl Parser<'_> {
     /// Applies a deferrability attribute to the preceding constraint.
     fn set_timing(
         &self,
-        of: Constrained,
+        of: ConstraintOwner,
         constraint: Option<&mut ColumnConstraint>,
         seen: &mut Seen,
         timing: Timing,
-        at: At,
+        at: SourcePosition,
     ) -> Parse<()> {
-        if of == Constrained::Domain {
+        if of == ConstraintOwner::Domain {
             let message = "specifying constraint deferrability not supported for domains";
             return Err(SyntaxError::new(message, SyntaxErrorCode::Unsupported));
         }
@@ -135,7 +135,7 @@ impl Parser<'_> {
             Timing::InitiallyImmediate => "INITIALLY IMMEDIATE",
         };
         let Some(constraint) = constraint.filter(|constraint| may_be_deferred(&constraint.kind)) else {
-            return Err(self.refuse(format!("misplaced {words} clause"), at));
+            return Err(self.error_at(format!("misplaced {words} clause"), at));
         };
         let (twice, message) = match timing {
             Timing::Deferrable | Timing::NotDeferrable => {
@@ -144,7 +144,7 @@ impl Parser<'_> {
             _ => (&mut seen.initially, "multiple INITIALLY IMMEDIATE/DEFERRED clauses not allowed"),
         };
         if std::mem::replace(twice, true) {
-            return Err(self.refuse(message, at));
+            return Err(self.error_at(message, at));
         }
         let result = &mut constraint.timing;
         match timing {
@@ -157,14 +157,14 @@ impl Parser<'_> {
             Timing::InitiallyImmediate => {}
         }
         if result.initially_deferred && !result.deferrable {
-            return Err(self.refuse("constraint declared INITIALLY DEFERRED must be DEFERRABLE", at));
+            return Err(self.error_at("constraint declared INITIALLY DEFERRED must be DEFERRABLE", at));
         }
         Ok(())
     }
 
     /// Parses a constraint of a column, if present.
     fn column_constraint(&mut self) -> Parse<Option<ColumnConstraint>> {
-        let at = self.at();
+        let at = self.next_token_position();
         let name = if self.eat(K::Constraint) { Some(self.identifier()?) } else { None };
         match self.column_constraint_kind()? {
             Some(kind) => Ok(Some(ColumnConstraint { name, kind, timing: ConstraintTiming::default(), at })),
@@ -216,13 +216,13 @@ impl Parser<'_> {
 
     /// Parses the index options of a column constraint: WITH and USING INDEX TABLESPACE.
     fn column_index_parameters(&mut self) -> Parse<IndexParameters> {
-        let options = if self.eat_unbound(K::With) { self.definition_options()? } else { Vec::new() };
+        let options = if self.eat_plain_keyword(K::With) { self.definition_options()? } else { Vec::new() };
         Ok(IndexParameters { include: Vec::new(), options, tablespace: self.index_tablespace()? })
     }
 
     /// Parses an identity or generation expression after GENERATED.
     fn generated(&mut self) -> Parse<ColumnConstraintKind> {
-        let at = self.at();
+        let at = self.next_token_position();
         let always = self.always_or_by_default()?;
         self.expect(K::As)?;
         if self.eat(K::Identity) {
@@ -232,7 +232,7 @@ impl Parser<'_> {
         let value = self.parenthesised(Self::expression)?;
         self.expect(K::Stored)?;
         if !always {
-            return Err(self.refuse("for a generated column, GENERATED ALWAYS must be specified", at));
+            return Err(self.error_at("for a generated column, GENERATED ALWAYS must be specified", at));
         }
         Ok(ColumnConstraintKind::Generated(value))
     }

@@ -20,7 +20,7 @@ pub(crate) struct Attributes {
 
 /// The set of attributes that a kind of constraint accepts.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Allowed {
+pub(crate) enum AllowedAttributes {
     /// Only DEFERRABLE.
     Deferrable,
     /// NOT VALID and DEFERRABLE.
@@ -31,12 +31,12 @@ pub(crate) enum Allowed {
 
 impl Attributes {
     /// Validates the attributes for a constraint of kind `of`. Returns its timing and whether NO INHERIT was specified.
-    pub(crate) fn timing(self, of: &str, allowed: Allowed) -> Parse<(ConstraintTiming, bool)> {
+    pub(crate) fn timing(self, of: &str, allowed: AllowedAttributes) -> Parse<(ConstraintTiming, bool)> {
         let deferrable = self.deferrable || self.initially_deferred;
         for (refused, words) in [
-            (deferrable && allowed == Allowed::Check, "DEFERRABLE"),
-            (self.not_valid && allowed == Allowed::Deferrable, "NOT VALID"),
-            (self.no_inherit && allowed != Allowed::Check, "NO INHERIT"),
+            (deferrable && allowed == AllowedAttributes::Check, "DEFERRABLE"),
+            (self.not_valid && allowed == AllowedAttributes::Deferrable, "NOT VALID"),
+            (self.no_inherit && allowed != AllowedAttributes::Check, "NO INHERIT"),
         ] {
             if refused {
                 let message = format!("{of} constraints cannot be marked {words}");
@@ -65,7 +65,7 @@ impl Parser<'_> {
 
     /// Parses a table constraint with its optional name (TableConstraint).
     pub(crate) fn table_constraint(&mut self) -> Parse<TableConstraint> {
-        let at = self.at();
+        let at = self.next_token_position();
         let name = if self.eat(K::Constraint) { Some(self.identifier()?) } else { None };
         let (kind, timing) = match self.keyword() {
             Some(K::Check) => self.check()?,
@@ -76,7 +76,7 @@ impl Parser<'_> {
                 let columns = self.column_names()?;
                 self.expect(K::References)?;
                 let references = self.references()?;
-                let timing = self.constraint_timing("FOREIGN KEY", Allowed::ForeignKey)?.0;
+                let timing = self.constraint_timing("FOREIGN KEY", AllowedAttributes::ForeignKey)?.0;
                 (TableConstraintKind::ForeignKey { columns, references }, timing)
             }
             _ => return Err(self.unexpected()),
@@ -88,7 +88,7 @@ impl Parser<'_> {
     fn check(&mut self) -> Parse<(TableConstraintKind, ConstraintTiming)> {
         self.expect(K::Check)?;
         let condition = self.parenthesised(Self::expression)?;
-        let (timing, no_inherit) = self.constraint_timing("CHECK", Allowed::Check)?;
+        let (timing, no_inherit) = self.constraint_timing("CHECK", AllowedAttributes::Check)?;
         Ok((TableConstraintKind::Check { condition, no_inherit }, timing))
     }
 
@@ -100,13 +100,13 @@ impl Parser<'_> {
         if self.eat(K::Using) {
             self.expect(K::Index)?;
             let index = self.identifier()?;
-            let timing = self.constraint_timing(words, Allowed::Deferrable)?.0;
+            let timing = self.constraint_timing(words, AllowedAttributes::Deferrable)?.0;
             return Ok((TableConstraintKind::KeyUsingIndex { primary, index }, timing));
         }
         let nulls_not_distinct = !primary && self.nulls_not_distinct()?;
         let columns = self.column_names()?;
         let parameters = self.index_parameters()?;
-        let timing = self.constraint_timing(words, Allowed::Deferrable)?.0;
+        let timing = self.constraint_timing(words, AllowedAttributes::Deferrable)?.0;
         Ok((TableConstraintKind::Key { primary, nulls_not_distinct, columns, parameters }, timing))
     }
 
@@ -116,22 +116,22 @@ impl Parser<'_> {
         let access_method = self.access_method()?;
         let elements = self.parenthesised_list(|p| {
             let element = p.index_column()?;
-            p.expect_unbound(K::With)?;
+            p.expect_plain_keyword(K::With)?;
             let operator = if p.is(K::Operator) { p.qualified_operator()? } else { p.any_operator()? };
             Ok((element, operator))
         })?;
         let parameters = self.index_parameters()?;
         let filter = if self.eat(K::Where) { Some(self.parenthesised(Self::expression)?) } else { None };
-        let timing = self.constraint_timing("EXCLUDE", Allowed::Deferrable)?.0;
+        let timing = self.constraint_timing("EXCLUDE", AllowedAttributes::Deferrable)?.0;
         Ok((TableConstraintKind::Exclude { access_method, elements, parameters, filter }, timing))
     }
 
     /// Parses NULLS [NOT] DISTINCT, if present. Returns true for NULLS NOT DISTINCT.
     pub(crate) fn nulls_not_distinct(&mut self) -> Parse<bool> {
-        if !self.eat_unbound(K::Nulls) {
+        if !self.eat_plain_keyword(K::Nulls) {
             return Ok(false);
         }
-        let not = self.eat_unbound(K::Not);
+        let not = self.eat_plain_keyword(K::Not);
         self.expect(K::Distinct)?;
         Ok(not)
     }
@@ -144,7 +144,7 @@ impl Parser<'_> {
     /// Parses INCLUDE, WITH, USING INDEX TABLESPACE.
     fn index_parameters(&mut self) -> Parse<IndexParameters> {
         let include = if self.eat(K::Include) { self.column_names()? } else { Vec::new() };
-        let options = if self.eat_unbound(K::With) { self.definition_options()? } else { Vec::new() };
+        let options = if self.eat_plain_keyword(K::With) { self.definition_options()? } else { Vec::new() };
         Ok(IndexParameters { include, options, tablespace: self.index_tablespace()? })
     }
 
@@ -164,7 +164,7 @@ impl Parser<'_> {
         let matching = self.foreign_key_match()?;
         let (mut on_delete, mut on_update) = (None, None);
         while on_delete.is_none() || on_update.is_none() {
-            let at = self.at();
+            let at = self.next_token_position();
             if !self.eat(K::On) {
                 break;
             }
@@ -200,7 +200,7 @@ impl Parser<'_> {
 
     /// Parses MATCH, if present.
     fn foreign_key_match(&mut self) -> Parse<ForeignKeyMatch> {
-        let at = self.at();
+        let at = self.next_token_position();
         if !self.eat(K::Match) {
             return Ok(ForeignKeyMatch::Simple);
         }
@@ -239,7 +239,7 @@ impl Parser<'_> {
     pub(crate) fn constraint_timing(
         &mut self,
         of: &str,
-        allowed: Allowed,
+        allowed: AllowedAttributes,
     ) -> Parse<(ConstraintTiming, bool)> {
         self.constraint_attributes()?.timing(of, allowed)
     }
@@ -248,7 +248,7 @@ impl Parser<'_> {
     pub(crate) fn constraint_attributes(&mut self) -> Parse<Attributes> {
         let mut written = Attributes::default();
         loop {
-            let at = self.at();
+            let at = self.next_token_position();
             match self.keyword() {
                 Some(K::Deferrable) => {
                     self.advance();
@@ -264,7 +264,7 @@ impl Parser<'_> {
                     }
                 }
                 Some(K::Not) => {
-                    self.expect_unbound(K::Not)?;
+                    self.expect_plain_keyword(K::Not)?;
                     if self.eat(K::Valid) {
                         written.not_valid = true;
                     } else {
@@ -279,12 +279,12 @@ impl Parser<'_> {
                 _ => return Ok(written),
             }
             if written.not_deferrable && written.initially_deferred {
-                return Err(self.refuse("constraint declared INITIALLY DEFERRED must be DEFERRABLE", at));
+                return Err(self.error_at("constraint declared INITIALLY DEFERRED must be DEFERRABLE", at));
             }
             if written.deferrable && written.not_deferrable
                 || written.initially_immediate && written.initially_deferred
             {
-                return Err(self.refuse("conflicting constraint properties", at));
+                return Err(self.error_at("conflicting constraint properties", at));
             }
         }
     }

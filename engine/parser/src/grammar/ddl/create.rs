@@ -24,7 +24,7 @@ impl Parser<'_> {
             K::Recursive | K::View => return self.create_view(false, Persistence::Permanent),
             _ => {}
         }
-        if let Some(statement) = self.other_creation()? {
+        if let Some(statement) = self.skip_unparsed_create()? {
             return Ok(statement);
         }
         let create: fn(&mut Self) -> Parse<Statement> = match word {
@@ -66,7 +66,7 @@ impl Parser<'_> {
         let Some(word) = self.keyword() else { return Err(self.unexpected()) };
         match word {
             K::Language | K::Procedural | K::Transform | K::Trusted => {
-                return self.other_creation()?.ok_or_else(|| self.unexpected());
+                return self.skip_unparsed_create()?.ok_or_else(|| self.unexpected());
             }
             K::Aggregate | K::Constraint | K::Function | K::Procedure | K::Rule | K::Trigger => {
                 self.advance()

@@ -17,7 +17,7 @@ impl Parser<'_> {
 
     /// Parses `name [= value]` (def_elem, reloption_elem).
     pub(crate) fn definition_option(&mut self, namespaces: bool) -> Parse<DefinitionOption> {
-        let at = self.at();
+        let at = self.next_token_position();
         let mut name = self.column_label()?;
         if namespaces && self.eat_sign(Sign::Dot) {
             name = format!("{name}.{}", self.column_label()?);
@@ -53,7 +53,7 @@ impl Parser<'_> {
             return self.type_name();
         }
         let set_of = self.eat(K::Setof);
-        let at = self.at();
+        let at = self.next_token_position();
         let mut parts = vec![self.type_function_name()?];
         while self.eat_sign(Sign::Dot) {
             parts.push(self.column_label()?);
@@ -82,13 +82,13 @@ impl Parser<'_> {
 
     /// Parses WITH and storage options, if present.
     pub(crate) fn with_storage_options(&mut self) -> Parse<Vec<DefinitionOption>> {
-        if self.eat_unbound(K::With) { self.relation_options() } else { Ok(Vec::new()) }
+        if self.eat_plain_keyword(K::With) { self.relation_options() } else { Ok(Vec::new()) }
     }
 
     /// Parses `(name = value, ...)` in ALTER TYPE and ALTER OPERATOR (operator_def_list). NONE yields an option without a value.
     pub(crate) fn changed_definition(&mut self) -> Parse<Vec<DefinitionOption>> {
         self.parenthesised_list(|p| {
-            let at = p.at();
+            let at = p.next_token_position();
             let name = p.column_label()?;
             p.expect_sign(Sign::Equal)?;
             let value = if p.eat(K::None) { None } else { Some(p.definition_value()?) };
@@ -128,7 +128,7 @@ impl Parser<'_> {
     /// Parses `(name [value], ...)` of a command such as VACUUM (utility_option_list).
     pub(crate) fn command_options(&mut self) -> Parse<Vec<DefinitionOption>> {
         self.parenthesised_list(|p| {
-            let at = p.at();
+            let at = p.next_token_position();
             let name = if p.eat(K::Analyze) || p.eat(K::Analyse) { "analyze".to_owned() } else { p.word()? };
             Ok(DefinitionOption { name, value: p.command_option_value()?, at })
         })

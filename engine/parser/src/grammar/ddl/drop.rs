@@ -8,7 +8,7 @@ impl Parser<'_> {
     pub(crate) fn drop_statement(&mut self) -> Parse<Statement> {
         self.expect(K::Drop)?;
         match self.keyword() {
-            Some(K::User) if self.is_user_mapping() => self.other("DROP USER MAPPING"),
+            Some(K::User) if self.is_user_mapping() => self.skip_statement("DROP USER MAPPING"),
             Some(K::Role | K::User | K::Group) => {
                 self.advance();
                 let if_exists = self.if_exists();
@@ -31,7 +31,7 @@ impl Parser<'_> {
 
     /// Parses `[WITH] (FORCE)`, if present.
     fn force(&mut self) -> Parse<bool> {
-        if !self.eat_unbound(K::With) && !self.is_sign(crate::grammar::cursor::Sign::LeftParen) {
+        if !self.eat_plain_keyword(K::With) && !self.is_sign(crate::grammar::cursor::Sign::LeftParen) {
             return Ok(false);
         }
         self.parenthesised_list(|p| p.expect(K::Force))?;

@@ -1,6 +1,6 @@
 //! Parses clauses that many statements share: IF EXISTS, CASCADE, name lists and roles.
 
-use crate::ast::{At, ObjectName, RoleName, SourceText};
+use crate::ast::{ObjectName, RoleName, SourcePosition, SourceText};
 use crate::error::SyntaxErrorCode;
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
@@ -25,25 +25,25 @@ impl Parser<'_> {
             return Ok(false);
         }
         self.expect(K::If)?;
-        self.expect_unbound(K::Not)?;
+        self.expect_plain_keyword(K::Not)?;
         self.expect(K::Exists)?;
         Ok(true)
     }
 
     /// Consumes NOT, NULLS or WITH if it is next, unless the following token makes it one of PostgreSQL's lookahead tokens
     /// (NOT_LA, NULLS_LA, WITH_LA), which DDL does not accept.
-    pub(crate) fn eat_unbound(&mut self, word: K) -> bool {
-        !self.is_bound_to_successor(0, word) && self.eat(word)
+    pub(crate) fn eat_plain_keyword(&mut self, word: K) -> bool {
+        !self.is_lookahead_keyword(0, word) && self.eat(word)
     }
 
     /// Like [`Self::eat_unbound`], but fails with a syntax error if the keyword is not consumed.
-    pub(crate) fn expect_unbound(&mut self, word: K) -> Parse<()> {
-        if self.eat_unbound(word) { Ok(()) } else { Err(self.unexpected()) }
+    pub(crate) fn expect_plain_keyword(&mut self, word: K) -> Parse<()> {
+        if self.eat_plain_keyword(word) { Ok(()) } else { Err(self.unexpected()) }
     }
 
     /// Parses NOT NULL.
     pub(crate) fn expect_not_null(&mut self) -> Parse<()> {
-        self.expect_unbound(K::Not)?;
+        self.expect_plain_keyword(K::Not)?;
         self.expect(K::Null)
     }
 
@@ -73,7 +73,7 @@ impl Parser<'_> {
 
     /// Parses an unqualified name as a one-part `ObjectName`.
     pub(crate) fn single_name(&mut self) -> Parse<ObjectName> {
-        let at = self.at();
+        let at = self.next_token_position();
         Ok(ObjectName { parts: vec![self.identifier()?], at })
     }
 
@@ -91,7 +91,7 @@ impl Parser<'_> {
     }
 
     /// Returns the source text from `start` to the end of the last consumed token, for storing in a syntax tree.
-    pub(crate) fn source_from(&self, start: At) -> SourceText {
+    pub(crate) fn source_from(&self, start: SourcePosition) -> SourceText {
         SourceText(self.text_from(start).to_owned())
     }
 
@@ -102,7 +102,7 @@ impl Parser<'_> {
 
     /// Parses a role name or a keyword such as CURRENT_USER (RoleSpec).
     pub(crate) fn role(&mut self) -> Parse<RoleName> {
-        let at = self.at();
+        let at = self.next_token_position();
         for (word, role) in [
             (K::CurrentRole, RoleName::CurrentRole),
             (K::CurrentUser, RoleName::CurrentUser),
@@ -127,7 +127,7 @@ impl Parser<'_> {
 
     /// Parses the name of a role being created or renamed (RoleId).
     pub(crate) fn role_name(&mut self) -> Parse<String> {
-        let at = self.at();
+        let at = self.next_token_position();
         let message = match self.role()? {
             RoleName::Name(name, _) => return Ok(name),
             RoleName::Public => r#"role name "public" is reserved"#,
@@ -139,8 +139,8 @@ impl Parser<'_> {
     }
 
     /// Returns the 42939 error for a reserved role name.
-    fn reserved_role(&self, message: &str, at: At) -> crate::error::Refusal {
-        let mut error = self.refuse(message, at);
+    fn reserved_role(&self, message: &str, at: SourcePosition) -> crate::error::BoxedSyntaxError {
+        let mut error = self.error_at(message, at);
         error.code = SyntaxErrorCode::Other("42939");
         error
     }

@@ -89,7 +89,7 @@ impl Parser<'_> {
         let signed = written.parse::<i32>().map(|number| number as u32);
         written.parse().or(signed).or_else(|_| {
             let message = format!("invalid input syntax for type oid: \"{written}\"");
-            self.refuse_later(SyntaxError::new(message, SyntaxErrorCode::Other("22P02")));
+            self.defer_error(SyntaxError::new(message, SyntaxErrorCode::Other("22P02")));
             Ok(0)
         })
     }

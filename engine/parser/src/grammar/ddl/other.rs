@@ -31,7 +31,7 @@ const CREATIONS: &[(&[K], &str)] = &[
 impl Parser<'_> {
     /// Recognizes a statement listed in [`CREATIONS`], if its first keyword is next. An error points at the first word that
     /// matches no entry.
-    pub(crate) fn other_creation(&mut self) -> Parse<Option<Statement>> {
+    pub(crate) fn skip_unparsed_create(&mut self) -> Parse<Option<Statement>> {
         let is_own = match self.keyword() {
             Some(K::Operator) => {
                 !matches!(self.keyword_at(1), Some(K::Class | K::Family)) || self.is_sign_at(2, Sign::Dot)
@@ -46,7 +46,7 @@ impl Parser<'_> {
         for (words, tag) in CREATIONS {
             let fit = words.iter().enumerate().take_while(|&(ahead, &word)| self.is_at(ahead, word)).count();
             if fit == words.len() {
-                return self.other(tag).map(Some);
+                return self.skip_statement(tag).map(Some);
             }
             fitting = fitting.max(fit);
         }
@@ -63,7 +63,7 @@ impl Parser<'_> {
     }
 
     /// Skips to the end of the statement (a semicolon outside parentheses) and returns a `Statement::Other` with `tag`.
-    pub(crate) fn other(&mut self, tag: &'static str) -> Parse<Statement> {
+    pub(crate) fn skip_statement(&mut self, tag: &'static str) -> Parse<Statement> {
         let mut depth = 0_u32;
         loop {
             match self.kind() {

@@ -1,13 +1,13 @@
 //! Parses PARTITION BY and partition bounds.
 
-use crate::ast::{At, IndexColumn, PartitionBound, PartitionBy};
+use crate::ast::{IndexColumn, PartitionBound, PartitionBy, SourcePosition};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
     /// Parses PARTITION BY strategy (key), if present.
     pub(crate) fn partition_by(&mut self) -> Parse<Option<PartitionBy>> {
-        let at = self.at();
+        let at = self.next_token_position();
         if !self.eat(K::Partition) {
             return Ok(None);
         }
@@ -43,13 +43,13 @@ impl Parser<'_> {
             self.expect(K::To)?;
             return Ok(PartitionBound::Range(from, self.parenthesised_list(Self::expression)?));
         }
-        self.expect_unbound(K::With)?;
-        let numbers = self.parenthesised_list(|p| Ok((p.at(), p.word()?, p.integer()?)))?;
+        self.expect_plain_keyword(K::With)?;
+        let numbers = self.parenthesised_list(|p| Ok((p.next_token_position(), p.word()?, p.integer()?)))?;
         self.hash_bound(numbers)
     }
 
     /// Builds a hash partition bound, checking that MODULUS and REMAINDER each appear exactly once.
-    fn hash_bound(&self, numbers: Vec<(At, String, i32)>) -> Parse<PartitionBound> {
+    fn hash_bound(&self, numbers: Vec<(SourcePosition, String, i32)>) -> Parse<PartitionBound> {
         let (mut modulus, mut remainder) = (None, None);
         for (at, name, number) in numbers {
             let place = match name.as_str() {
@@ -57,12 +57,12 @@ impl Parser<'_> {
                 "remainder" => &mut remainder,
                 _ => {
                     let message = format!("unrecognized hash partition bound specification \"{name}\"");
-                    return Err(self.refuse(message, at));
+                    return Err(self.error_at(message, at));
                 }
             };
             if place.replace(number).is_some() {
                 let message = format!("{name} for hash partition provided more than once");
-                let mut error = self.refuse(message, at);
+                let mut error = self.error_at(message, at);
                 error.code = SyntaxErrorCode::Other("42710");
                 return Err(error);
             }

@@ -120,13 +120,13 @@ impl Parser<'_> {
         if !matches!(self.kind(), TokenKind::Identifier | TokenKind::QuotedIdentifier) {
             return Err(self.unexpected());
         }
-        let at = self.at();
+        let at = self.next_token_position();
         let word = self.identifier()?;
         match word.as_str() {
             "permissive" => Ok(true),
             "restrictive" => Ok(false),
             _ => {
-                let mut error = self.refuse(format!("unrecognized row security option \"{word}\""), at);
+                let mut error = self.error_at(format!("unrecognized row security option \"{word}\""), at);
                 let hint = "Only PERMISSIVE or RESTRICTIVE policies are supported currently.";
                 error.hint = Some(hint.to_owned());
                 Err(error)
@@ -148,7 +148,7 @@ impl Parser<'_> {
     /// Parses USING (condition) and WITH CHECK (condition), if present.
     fn policy_conditions(&mut self) -> Parse<(Option<crate::ast::Expr>, Option<crate::ast::Expr>)> {
         let using = if self.eat(K::Using) { Some(self.parenthesised(Self::expression)?) } else { None };
-        if !self.eat_unbound(K::With) {
+        if !self.eat_plain_keyword(K::With) {
             return Ok((using, None));
         }
         self.expect(K::Check)?;

@@ -11,7 +11,7 @@ impl Parser<'_> {
         let if_not_exists = self.if_not_exists()?;
         let name = if self.is(K::Authorization) { None } else { Some(self.identifier()?) };
         let owner = if self.eat(K::Authorization) { Some(self.role()?) } else { None };
-        let at = self.at();
+        let at = self.next_token_position();
         let mut elements = Vec::new();
         while self.is(K::Create) || self.is(K::Grant) {
             elements.push(self.schema_element()?);
@@ -63,11 +63,11 @@ impl Parser<'_> {
     pub(crate) fn create_extension(&mut self) -> Parse<Statement> {
         let if_not_exists = self.if_not_exists()?;
         let name = self.identifier()?;
-        self.eat_unbound(K::With);
+        self.eat_plain_keyword(K::With);
         let mut extension =
             CreateExtension { if_not_exists, name, schema: None, version: None, cascade: false };
         loop {
-            let at = self.at();
+            let at = self.next_token_position();
             let twice = if self.eat(K::Schema) {
                 extension.schema.replace(self.identifier()?).is_some()
             } else if self.eat(K::Version) {
@@ -81,7 +81,7 @@ impl Parser<'_> {
                 return Ok(Statement::CreateExtension(Box::new(extension)));
             };
             if twice {
-                self.refuse_later(self.refuse("conflicting or redundant options", at));
+                self.defer_error(self.error_at("conflicting or redundant options", at));
             }
         }
     }
@@ -91,12 +91,12 @@ impl Parser<'_> {
         let change = if self.eat(K::Update) {
             let mut version = None;
             loop {
-                let at = self.at();
+                let at = self.next_token_position();
                 if !self.eat(K::To) {
                     break;
                 }
                 if version.replace(self.word_or_string()?).is_some() {
-                    self.refuse_later(self.refuse("conflicting or redundant options", at));
+                    self.defer_error(self.error_at("conflicting or redundant options", at));
                 }
             }
             ExtensionChange::Update(version)

@@ -81,7 +81,7 @@ impl Parser<'_> {
                 SequenceOption::SequenceName(self.object_name()?)
             }
             K::Restart => {
-                let with = self.eat_unbound(K::With);
+                let with = self.eat_plain_keyword(K::With);
                 SequenceOption::Restart(if with || self.is_signed_number_at(0) {
                     Some(self.sequence_number()?)
                 } else {
@@ -89,7 +89,7 @@ impl Parser<'_> {
                 })
             }
             _ => {
-                self.eat_unbound(K::With);
+                self.eat_plain_keyword(K::With);
                 SequenceOption::Start(self.sequence_number()?)
             }
         })
@@ -106,14 +106,14 @@ impl Parser<'_> {
             } else {
                 (format!("invalid input syntax for type bigint: \"{written}\""), "22P02")
             };
-            self.refuse_later(SyntaxError::new(message, SyntaxErrorCode::Other(code)));
+            self.defer_error(SyntaxError::new(message, SyntaxErrorCode::Other(code)));
             Ok(0)
         })
     }
 
     /// Parses an identity column's sequence option after `ALTER COLUMN name SET` (alter_identity_column_option).
     pub(crate) fn identity_set_option(&mut self) -> Parse<SequenceOption> {
-        let at = self.at();
+        let at = self.next_token_position();
         let option = self.sequence_option()?;
         let name = match &option {
             SequenceOption::As(_) => "as",
@@ -121,6 +121,6 @@ impl Parser<'_> {
             SequenceOption::OwnedBy(_) => "owned_by",
             _ => return Ok(option),
         };
-        Err(self.refuse(format!("sequence option \"{name}\" not supported here"), at))
+        Err(self.error_at(format!("sequence option \"{name}\" not supported here"), at))
     }
 }

@@ -91,7 +91,7 @@ impl Parser<'_> {
         let source = if self.is(K::Execute) {
             CreateTableSource::Execute(self.execute()?)
         } else {
-            let at = self.at();
+            let at = self.next_token_position();
             let query = self.query()?;
             CreateTableSource::Query(query, self.source_from(at))
         };
@@ -112,7 +112,7 @@ impl Parser<'_> {
 
     /// Parses WITH [NO] DATA, if present. Returns false only for WITH NO DATA.
     pub(crate) fn with_data(&mut self) -> Parse<bool> {
-        if !self.eat_unbound(K::With) {
+        if !self.eat_plain_keyword(K::With) {
             return Ok(true);
         }
         let no = self.eat(K::No);

@@ -1,6 +1,6 @@
 //! Parses DDL for triggers and event triggers.
 
-use super::constraint::Allowed;
+use super::constraint::AllowedAttributes;
 use crate::ast::{
     AlterEventTrigger, CreateEventTrigger, CreateTrigger, FiringState, Statement, TriggerEvent, TriggerTime,
 };
@@ -50,7 +50,7 @@ impl Parser<'_> {
             let message = "CREATE OR REPLACE CONSTRAINT TRIGGER is not supported";
             return Err(SyntaxError::new(message, SyntaxErrorCode::Unsupported));
         }
-        let timing = attributes.unwrap_or_default().timing("TRIGGER", Allowed::Deferrable)?.0;
+        let timing = attributes.unwrap_or_default().timing("TRIGGER", AllowedAttributes::Deferrable)?.0;
         Ok(Statement::CreateTrigger(Box::new(CreateTrigger {
             or_replace,
             constraint,
@@ -99,7 +99,7 @@ impl Parser<'_> {
             });
             let mut refusal = None;
             if is_twice {
-                refusal = Some(self.refuse_here("duplicate trigger events specified"));
+                refusal = Some(self.error_at_next_token("duplicate trigger events specified"));
             }
             events.push(if self.eat(K::Insert) {
                 TriggerEvent::Insert
@@ -112,7 +112,7 @@ impl Parser<'_> {
                 let of = self.eat(K::Of);
                 let columns = if of { self.comma_list(Self::identifier)? } else { Vec::new() };
                 if is_twice {
-                    refusal = Some(self.refuse_here("duplicate trigger events specified"));
+                    refusal = Some(self.error_at_next_token("duplicate trigger events specified"));
                 }
                 TriggerEvent::Update(columns)
             });
@@ -132,7 +132,7 @@ impl Parser<'_> {
             let message = "ROW variable naming in the REFERENCING clause is not supported";
             let mut error = SyntaxError::new(message, SyntaxErrorCode::Unsupported);
             error.hint = Some("Use OLD TABLE or NEW TABLE for naming transition tables.".to_owned());
-            self.refuse_later(error);
+            self.defer_error(error);
         } else {
             self.expect(K::Table)?;
         }

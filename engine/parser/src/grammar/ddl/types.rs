@@ -1,6 +1,6 @@
 //! Parses DDL for types and domains.
 
-use super::column::Constrained;
+use super::column::ConstraintOwner;
 use crate::ast::{
     AlterBaseType, AlterCompositeType, AlterDomain, AlterEnum, AttributeChange, ColumnDeclaration,
     CreateDomain, CreateType, DomainChange, EnumChange, ObjectName, Statement, TypeDefinition,
@@ -91,7 +91,7 @@ impl Parser<'_> {
         let name = self.object_name()?;
         self.eat(K::As);
         let ty = self.type_name()?;
-        let (constraints, collation) = self.column_constraints(Constrained::Domain)?;
+        let (constraints, collation) = self.column_constraints(ConstraintOwner::Domain)?;
         Ok(Statement::CreateDomain(Box::new(CreateDomain { name, ty, collation, constraints })))
     }
 

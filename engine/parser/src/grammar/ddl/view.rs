@@ -15,10 +15,10 @@ impl Parser<'_> {
         let columns = if recursive { self.column_names()? } else { self.optional_column_names()? };
         let options = self.with_storage_options()?;
         self.expect(K::As)?;
-        let at = self.at();
+        let at = self.next_token_position();
         let query = self.query()?;
         let text = self.source_from(at);
-        let at = self.at();
+        let at = self.next_token_position();
         let check = self.check_option()?;
         if recursive && check.is_some() {
             return Err(self.unsupported("WITH CHECK OPTION not supported on recursive views", at));
@@ -38,7 +38,7 @@ impl Parser<'_> {
 
     /// Parses WITH [LOCAL | CASCADED] CHECK OPTION, if present.
     fn check_option(&mut self) -> Parse<Option<CheckOption>> {
-        if !self.eat_unbound(K::With) {
+        if !self.eat_plain_keyword(K::With) {
             return Ok(None);
         }
         let local = self.eat(K::Local);
@@ -59,7 +59,7 @@ impl Parser<'_> {
         let options = self.with_storage_options()?;
         let tablespace = self.tablespace()?;
         self.expect(K::As)?;
-        let at = self.at();
+        let at = self.next_token_position();
         let query = self.query()?;
         let source = CreateTableSource::Query(query, self.source_from(at));
         Ok(Statement::CreateTableAs(Box::new(CreateTableAs {

@@ -1,9 +1,9 @@
 //! Parses function calls (func_application) and the WITHIN GROUP, FILTER and OVER clauses.
 
-use super::Binding;
+use super::Precedence;
 use crate::ast::{
-    Argument, At, Expr, ExprKind, Frame, FrameBound, FrameExclusion, FrameUnits, FunctionCall, ObjectName,
-    Over, Spelling, Window,
+    Argument, Expr, ExprKind, Frame, FrameBound, FrameExclusion, FrameUnits, FunctionCall, ObjectName, Over,
+    SourcePosition, Spelling, Window,
 };
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::grammar::types::system_name;
@@ -28,7 +28,12 @@ impl FunctionCall {
     }
 
     /// Builds a call of a `pg_catalog` function that was written in special SQL syntax.
-    pub(super) fn spelled(name: &str, args: Vec<Expr>, spelling: Spelling, at: At) -> Box<FunctionCall> {
+    pub(super) fn spelled(
+        name: &str,
+        args: Vec<Expr>,
+        spelling: Spelling,
+        at: SourcePosition,
+    ) -> Box<FunctionCall> {
         let mut call = FunctionCall::plain(system_name(name, at), args);
         call.spelled = Some(spelling);
         call
@@ -46,7 +51,7 @@ pub(super) struct Arguments {
     /// Whether this can be the type of a constant, as in `numeric(3) '1'`. It cannot with `()`, `(*)`, ALL, DISTINCT or VARIADIC.
     pub(super) may_be_type: bool,
     /// The source position after the last argument.
-    pub(super) end_at: At,
+    pub(super) end_at: SourcePosition,
 }
 
 impl Parser<'_> {
@@ -58,7 +63,7 @@ impl Parser<'_> {
 
     /// Parses a function's name (func_name).
     pub(crate) fn function_name(&mut self) -> Parse<ObjectName> {
-        let at = self.at();
+        let at = self.next_token_position();
         let category = self.keyword().map(K::category);
         if category == Some(Category::TypeOrFunctionName) {
             return Ok(ObjectName { parts: vec![self.type_function_name()?], at });
@@ -78,18 +83,18 @@ impl Parser<'_> {
         if self.is_sign(Sign::Star) || self.is_sign(Sign::RightParen) {
             call.star = self.eat_sign(Sign::Star);
             self.expect_sign(Sign::RightParen)?;
-            return Ok(Arguments { call, may_be_type: false, end_at: self.at() });
+            return Ok(Arguments { call, may_be_type: false, end_at: self.next_token_position() });
         }
         call.distinct = self.eat(K::Distinct);
         let quantified = call.distinct || self.eat(K::All);
         loop {
             call.variadic = !quantified && self.eat(K::Variadic);
-            call.args.push(self.argument(Binding::Nothing)?);
+            call.args.push(self.argument(Precedence::Nothing)?);
             if call.variadic || !self.eat_sign(Sign::Comma) {
                 break;
             }
         }
-        let end_at = self.at();
+        let end_at = self.next_token_position();
         call.order_by = self.order_by()?;
         self.expect_sign(Sign::RightParen)?;
         let may_be_type = !quantified && !call.variadic;
@@ -97,8 +102,8 @@ impl Parser<'_> {
     }
 
     /// Parses an argument: `value` or `name => value` (func_arg_expr).
-    pub(super) fn argument(&mut self, before: Binding) -> Parse<Argument> {
-        let at = self.at();
+    pub(super) fn argument(&mut self, before: Precedence) -> Parse<Argument> {
+        let at = self.next_token_position();
         let arrow = self.is_sign_at(1, Sign::EqualsGreater) || self.is_sign_at(1, Sign::ColonEquals);
         let mut name = None;
         if arrow && self.is_type_function_name() {
@@ -132,7 +137,7 @@ impl Parser<'_> {
     /// Parses `WITHIN GROUP (ORDER BY a)`.
     #[inline(never)]
     fn within_group(&mut self, call: &mut FunctionCall) -> Parse<()> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect_all(&[K::Within, K::Group])?;
         self.expect_sign(Sign::LeftParen)?;
         if !self.is(K::Order) {
@@ -146,13 +151,13 @@ impl Parser<'_> {
             () if call.variadic => "cannot use VARIADIC with WITHIN GROUP",
             () => "",
         };
-        if conflict.is_empty() { Ok(()) } else { Err(self.refuse(conflict, at)) }
+        if conflict.is_empty() { Ok(()) } else { Err(self.error_at(conflict, at)) }
     }
 
     /// Parses `(PARTITION BY a ORDER BY b ROWS ...)` (window_specification).
     #[inline(never)]
     pub(crate) fn window(&mut self) -> Parse<Box<Window>> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.parenthesised(|p| {
             // These four keywords start a clause here, although they can be names elsewhere.
             let clause = [K::Partition, K::Range, K::Rows, K::Groups];
@@ -193,18 +198,18 @@ impl Parser<'_> {
         if between && self.is(K::Between) {
             return Err(self.unexpected());
         }
-        let start_at = self.at();
+        let start_at = self.next_token_position();
         let start = self.frame_bound()?;
         let mut end = FrameBound::CurrentRow;
         let mut end_at = start_at;
         if between {
             self.expect(K::And)?;
-            end_at = self.at();
+            end_at = self.next_token_position();
             end = self.frame_bound()?;
         }
         if let Some(message) = misplaced_bounds(&start, &end, between) {
             let at = if matches!(start, FrameBound::UnboundedFollowing) { start_at } else { end_at };
-            let mut error = self.refuse(message, at);
+            let mut error = self.error_at(message, at);
             error.code = crate::SyntaxErrorCode::Other("42P20");
             return Err(error);
         }

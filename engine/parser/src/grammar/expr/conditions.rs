@@ -1,7 +1,7 @@
 //! Parses operators that are keywords: AND, OR, IS, IN, BETWEEN, COLLATE and AT TIME ZONE.
 
-use super::Binding;
-use crate::ast::{At, Elements, Expr, ExprKind, FunctionCall, Operator, Quantified, Spelling};
+use super::Precedence;
+use crate::ast::{Elements, Expr, ExprKind, FunctionCall, Operator, Quantified, SourcePosition, Spelling};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
@@ -20,12 +20,12 @@ impl Parser<'_> {
 
     /// Parses `left AND right`.
     fn and(&mut self, left: Expr) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.advance();
         if !matches!(left.kind, ExprKind::And(_)) {
-            self.wrap()?;
+            self.deepen_subtree()?;
         }
-        let right = self.operation(Binding::And, false)?;
+        let right = self.operation(Precedence::And, false)?;
         let (mut conditions, at) = match left.kind {
             ExprKind::And(conditions) => (conditions, left.at),
             _ => (vec![left], at),
@@ -36,12 +36,12 @@ impl Parser<'_> {
 
     /// Parses `left OR right`.
     fn or(&mut self, left: Expr) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.advance();
         if !matches!(left.kind, ExprKind::Or(_)) {
-            self.wrap()?;
+            self.deepen_subtree()?;
         }
-        let right = self.operation(Binding::Or, false)?;
+        let right = self.operation(Precedence::Or, false)?;
         let (mut conditions, at) = match left.kind {
             ExprKind::Or(conditions) => (conditions, left.at),
             _ => (vec![left], at),
@@ -53,16 +53,16 @@ impl Parser<'_> {
     /// Parses `left IS ...`, `left ISNULL`, `left NOTNULL`.
     #[inline(never)]
     fn is_condition(&mut self, left: Expr, word: K, restricted: bool) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.advance();
         let negated = word == K::Notnull || word == K::Is && self.eat(K::Not);
         if word == K::Is && self.eat(K::Distinct) {
             self.expect(K::From)?;
-            let right = Box::new(self.operation(Binding::Is, restricted)?);
-            self.wrap()?;
+            let right = Box::new(self.operation(Precedence::Is, restricted)?);
+            self.deepen_subtree()?;
             return Ok(Expr { kind: ExprKind::IsDistinct { left: Box::new(left), right, negated }, at });
         }
-        self.wrap()?;
+        self.deepen_subtree()?;
         if word == K::Is && self.eat(K::Document) {
             let spelling = if negated { Spelling::IsNotDocument } else { Spelling::IsDocument };
             return Ok(FunctionCall::spelled("xml_is_document", vec![left], spelling, at).into_expr());
@@ -85,7 +85,7 @@ impl Parser<'_> {
     }
 
     /// Parses `[NFC] NORMALIZED` after IS.
-    fn is_normalized(&mut self, left: Expr, negated: bool, at: At) -> Parse<Expr> {
+    fn is_normalized(&mut self, left: Expr, negated: bool, at: SourcePosition) -> Parse<Expr> {
         let mut args = vec![left];
         args.extend(self.normal_form());
         self.expect(K::Normalized)?;
@@ -96,20 +96,20 @@ impl Parser<'_> {
     /// Parses `left AT TIME ZONE right`.
     #[inline(never)]
     fn at_time_zone(&mut self, left: Expr) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect_all(&[K::At, K::Time, K::Zone])?;
-        let zone = self.operation(Binding::TimeZone, false)?;
-        self.wrap()?;
+        let zone = self.operation(Precedence::TimeZone, false)?;
+        self.deepen_subtree()?;
         Ok(FunctionCall::spelled("timezone", vec![zone, left], Spelling::AtTimeZone, at).into_expr())
     }
 
     /// Parses `left COLLATE name`.
     #[inline(never)]
     fn collate(&mut self, left: Expr) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect(K::Collate)?;
         let collation = self.object_name()?;
-        self.wrap()?;
+        self.deepen_subtree()?;
         Ok(Expr { kind: ExprKind::Collate { arg: Box::new(left), collation }, at })
     }
 
@@ -120,7 +120,7 @@ impl Parser<'_> {
 
     /// Parses `ANY (...)` after an operator.
     #[inline(never)]
-    pub(super) fn quantified(&mut self, left: Expr, op: Operator, at: At) -> Parse<Expr> {
+    pub(super) fn quantified(&mut self, left: Expr, op: Operator, at: SourcePosition) -> Parse<Expr> {
         let all = self.is(K::All);
         self.advance();
         self.expect_sign(Sign::LeftParen)?;
@@ -132,13 +132,13 @@ impl Parser<'_> {
             ExprKind::Subquery(query) => Elements::Query(query),
             _ => Elements::Array(Box::new(first)),
         };
-        self.wrap()?;
+        self.deepen_subtree()?;
         Ok(Expr { kind: ExprKind::Quantified(Box::new(Quantified { left, op, all, right })), at })
     }
 
     /// Parses `IN (...)` after an operand.
     #[inline(never)]
-    pub(super) fn in_condition(&mut self, left: Expr, negated: bool, at: At) -> Parse<Expr> {
+    pub(super) fn in_condition(&mut self, left: Expr, negated: bool, at: SourcePosition) -> Parse<Expr> {
         let arg = Box::new(left);
         self.expect(K::In)?;
         self.expect_sign(Sign::LeftParen)?;
@@ -158,7 +158,7 @@ impl Parser<'_> {
             }
         };
         self.expect_sign(Sign::RightParen)?;
-        self.wrap()?;
+        self.deepen_subtree()?;
         Ok(Expr { kind, at })
     }
 }

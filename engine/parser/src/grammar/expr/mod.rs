@@ -18,7 +18,7 @@ use crate::ast::{Expr, ExprKind, Operation};
 
 /// Operator precedence, lowest first, as declared at the top of PostgreSQL's grammar.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Binding {
+pub(crate) enum Precedence {
     /// The start of a select-list item. An operator keyword after the item may be its column label.
     Target,
     /// The start of SUBSTRING's first argument. A following SIMILAR may belong to SUBSTRING rather than be an operator.
@@ -45,26 +45,26 @@ pub(crate) enum Binding {
     Cast,
 }
 
-impl Binding {
+impl Precedence {
     /// Whether the level is non-associative, so that `a op b op c` is an error.
-    fn is_exclusive(self) -> bool {
-        matches!(self, Binding::Is | Binding::Comparison | Binding::Pattern)
+    fn is_non_associative(self) -> bool {
+        matches!(self, Precedence::Is | Precedence::Comparison | Precedence::Pattern)
     }
 }
 
 impl Parser<'_> {
     /// Parses any expression (a_expr).
     pub(crate) fn expression(&mut self) -> Parse<Expr> {
-        self.operation(Binding::Nothing, false)
+        self.operation(Precedence::Nothing, false)
     }
 
     /// Parses an expression that has no AND, OR, NOT, IN, LIKE and BETWEEN outside parentheses (b_expr).
     pub(crate) fn restricted_expression(&mut self) -> Parse<Expr> {
-        self.operation(Binding::Nothing, true)
+        self.operation(Precedence::Nothing, true)
     }
 
     /// Parses an operand and the following operators whose precedence is higher than `before`.
-    pub(super) fn operation(&mut self, before: Binding, restricted: bool) -> Parse<Expr> {
+    pub(super) fn operation(&mut self, before: Precedence, restricted: bool) -> Parse<Expr> {
         let beside = self.enter(2)?;
         let operand = self.operand(restricted)?;
         let operation = self.operators(operand, before, restricted)?;
@@ -73,15 +73,15 @@ impl Parser<'_> {
     }
 
     /// Parses the operators after `left` whose precedence is higher than `before`.
-    pub(super) fn operators(&mut self, mut left: Expr, before: Binding, restricted: bool) -> Parse<Expr> {
+    pub(super) fn operators(&mut self, mut left: Expr, before: Precedence, restricted: bool) -> Parse<Expr> {
         while let Some(binding) = self.binding(restricted) {
             if binding <= before {
-                if binding == before && binding.is_exclusive() {
+                if binding == before && binding.is_non_associative() {
                     return Err(self.unexpected());
                 }
                 break;
             }
-            if before < Binding::Nothing && self.is_no_operator(before) {
+            if before < Precedence::Nothing && self.is_no_operator(before) {
                 break;
             }
             left = match self.kind() {
@@ -96,29 +96,29 @@ impl Parser<'_> {
     }
 
     /// Returns the precedence of the next token, if it is an infix or postfix operator.
-    fn binding(&self, restricted: bool) -> Option<Binding> {
+    fn binding(&self, restricted: bool) -> Option<Precedence> {
         Some(match self.kind() {
-            TokenKind::Operator => Binding::Operator,
+            TokenKind::Operator => Precedence::Operator,
             TokenKind::Sign(sign) => match sign {
-                Sign::Plus | Sign::Minus => Binding::Sum,
-                Sign::Star | Sign::Slash | Sign::Percent => Binding::Product,
-                Sign::Caret => Binding::Power,
-                Sign::Less | Sign::Greater | Sign::Equal => Binding::Comparison,
-                Sign::LessEqual | Sign::GreaterEqual | Sign::NotEqual => Binding::Comparison,
-                Sign::Typecast => Binding::Cast,
+                Sign::Plus | Sign::Minus => Precedence::Sum,
+                Sign::Star | Sign::Slash | Sign::Percent => Precedence::Product,
+                Sign::Caret => Precedence::Power,
+                Sign::Less | Sign::Greater | Sign::Equal => Precedence::Comparison,
+                Sign::LessEqual | Sign::GreaterEqual | Sign::NotEqual => Precedence::Comparison,
+                Sign::Typecast => Precedence::Cast,
                 _ => return None,
             },
             TokenKind::Keyword(word) => match word {
-                K::Operator => Binding::Operator,
-                K::Is => Binding::Is,
+                K::Operator => Precedence::Operator,
+                K::Is => Precedence::Is,
                 _ if restricted => return None,
-                K::Or => Binding::Or,
-                K::And => Binding::And,
-                K::Isnull | K::Notnull => Binding::Is,
-                K::Between | K::In | K::Like | K::Ilike | K::Similar => Binding::Pattern,
-                K::Not if self.is_bound_to_successor(0, word) => Binding::Pattern,
-                K::At => Binding::TimeZone,
-                K::Collate => Binding::Collation,
+                K::Or => Precedence::Or,
+                K::And => Precedence::And,
+                K::Isnull | K::Notnull => Precedence::Is,
+                K::Between | K::In | K::Like | K::Ilike | K::Similar => Precedence::Pattern,
+                K::Not if self.is_lookahead_keyword(0, word) => Precedence::Pattern,
+                K::At => Precedence::TimeZone,
+                K::Collate => Precedence::Collation,
                 _ => return None,
             },
             _ => return None,
@@ -128,9 +128,9 @@ impl Parser<'_> {
     /// Whether the next keyword, normally an operator, is instead a column label as in `SELECT a is, b`, or part of `SUBSTRING(a
     /// SIMILAR b ESCAPE c)`.
     #[inline(never)]
-    fn is_no_operator(&self, before: Binding) -> bool {
+    fn is_no_operator(&self, before: Precedence) -> bool {
         let TokenKind::Keyword(word) = self.kind() else { return false };
-        if before == Binding::Substring {
+        if before == Precedence::Substring {
             return word == K::Similar && !self.is_at(1, K::To);
         }
         let ends = match self.kind_at(1) {
@@ -144,14 +144,14 @@ impl Parser<'_> {
 
     /// Parses an infix operator and its right side, as in `left + right` or `left = ANY (...)`.
     #[inline(never)]
-    fn infix_operator(&mut self, left: Expr, binding: Binding, restricted: bool) -> Parse<Expr> {
-        let at = self.at();
+    fn infix_operator(&mut self, left: Expr, binding: Precedence, restricted: bool) -> Parse<Expr> {
+        let at = self.next_token_position();
         let op = self.qualified_operator()?;
         if !restricted && self.is_quantifier() {
             return self.quantified(left, op, at);
         }
         if !matches!(left.kind, ExprKind::Infix { .. }) {
-            self.wrap()?;
+            self.deepen_subtree()?;
         }
         let right = self.operation(binding, restricted)?;
         Ok(join_operation(left, Operation { op, at, right }))
@@ -160,10 +160,10 @@ impl Parser<'_> {
     /// Parses `left::type`.
     #[inline(never)]
     fn cast(&mut self, left: Expr) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect_sign(Sign::Typecast)?;
         let ty = Box::new(self.type_name()?);
-        self.wrap()?;
+        self.deepen_subtree()?;
         Ok(Expr { kind: ExprKind::Cast { arg: Box::new(left), ty }, at })
     }
 }

@@ -1,7 +1,7 @@
 //! Parses operands that start with a name (columns, function calls and typed constants), and subscripts and field selections.
 
 use super::call::Arguments;
-use crate::ast::{At, Expr, ExprKind, Literal, ObjectName, Subscript, TypeName};
+use crate::ast::{Expr, ExprKind, Literal, ObjectName, SourcePosition, Subscript, TypeName};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::grammar::types::plain_type;
 use crate::lexer::keywords::Category;
@@ -9,7 +9,7 @@ use crate::lexer::keywords::Category;
 impl Parser<'_> {
     /// Parses an operand that starts with a name: `column`, `table.column`, `f(x)` or `type 'x'`.
     pub(super) fn named_operand(&mut self) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         let category = self.keyword().map(K::category);
         if category == Some(Category::TypeOrFunctionName) {
             let name = ObjectName { parts: vec![self.type_function_name()?], at };
@@ -35,7 +35,7 @@ impl Parser<'_> {
 
     /// Parses `table.*`.
     #[inline(never)]
-    fn all_columns(&mut self, parts: Vec<String>, at: At) -> Parse<Expr> {
+    fn all_columns(&mut self, parts: Vec<String>, at: SourcePosition) -> Parse<Expr> {
         self.expect_sign(Sign::Dot)?;
         self.expect_sign(Sign::Star)?;
         match self.refuse_steps() {
@@ -66,10 +66,10 @@ impl Parser<'_> {
     fn constant_with_modifiers(&mut self, arguments: Arguments) -> Parse<Expr> {
         let Arguments { call, end_at, .. } = arguments;
         if let Some(argument) = call.args.iter().find(|argument| argument.name.is_some()) {
-            return Err(self.refuse("type modifier cannot have parameter name", argument.at));
+            return Err(self.error_at("type modifier cannot have parameter name", argument.at));
         }
         if !call.order_by.is_empty() {
-            return Err(self.refuse("type modifier cannot have ORDER BY", end_at));
+            return Err(self.error_at("type modifier cannot have ORDER BY", end_at));
         }
         let modifiers = call.args.into_iter().map(|argument| argument.value).collect();
         self.typed_constant(TypeName { modifiers, ..plain_type(call.name) })
@@ -78,7 +78,7 @@ impl Parser<'_> {
     /// Parses the string after the type `ty` and returns it as a cast to that type.
     #[inline(never)]
     pub(super) fn typed_constant(&mut self, ty: TypeName) -> Parse<Expr> {
-        let (at, string_at) = (ty.name.at, self.at());
+        let (at, string_at) = (ty.name.at, self.next_token_position());
         let value = ExprKind::Literal(Literal::String(self.string()?));
         let arg = Box::new(Expr { kind: value, at: string_at });
         Ok(Expr { kind: ExprKind::Cast { arg, ty: Box::new(ty) }, at })
@@ -107,7 +107,7 @@ impl Parser<'_> {
             } else {
                 return Ok(expr);
             }
-            self.wrap()?;
+            self.deepen_subtree()?;
         }
     }
 
@@ -122,7 +122,7 @@ impl Parser<'_> {
                     self.column_label()?;
                 }
             } else if refused {
-                return Err(self.refuse_here("improper use of \"*\""));
+                return Err(self.error_at_next_token("improper use of \"*\""));
             } else {
                 return Ok(());
             }

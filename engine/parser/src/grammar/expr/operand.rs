@@ -1,13 +1,13 @@
 //! Parses operands (c_expr): handles prefix operators and constants, and dispatches all other kinds.
 
-use super::Binding;
-use crate::ast::{At, Expr, ExprKind, Literal, Operator};
+use super::Precedence;
+use crate::ast::{Expr, ExprKind, Literal, Operator, SourcePosition};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
     /// Parses one operand, including any prefix operators.
     pub(crate) fn operand(&mut self, restricted: bool) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         match self.kind() {
             TokenKind::Sign(Sign::LeftParen) => self.in_parentheses(restricted),
             TokenKind::Sign(Sign::Minus | Sign::Plus) | TokenKind::Operator => {
@@ -18,7 +18,7 @@ impl Parser<'_> {
             }
             TokenKind::Keyword(K::Not) if !restricted => {
                 self.advance();
-                let arg = Box::new(self.operation(Binding::Not, false)?);
+                let arg = Box::new(self.operation(Precedence::Not, false)?);
                 Ok(Expr { kind: ExprKind::Not(arg), at })
             }
             TokenKind::Keyword(word) => self.keyword_operand(word, restricted),
@@ -41,10 +41,10 @@ impl Parser<'_> {
 
     /// Parses a prefix operator and its operand.
     fn prefix_operator(&mut self, restricted: bool) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         let signed = matches!(self.kind(), TokenKind::Sign(_));
         let op = self.qualified_operator()?;
-        let binding = if signed { Binding::Sign } else { Binding::Operator };
+        let binding = if signed { Precedence::Sign } else { Precedence::Operator };
         let arg = self.operation(binding, restricted)?;
         Ok(if signed && op.symbol == "-" { negated(op, arg, at) } else { prefixed(op, arg, at) })
     }
@@ -74,19 +74,19 @@ impl Parser<'_> {
         let digits = &self.text[token.start as usize + 1..token.end as usize];
         // An overflowing number becomes `u32::MAX`, which is rejected later as an undefined parameter.
         let kind = ExprKind::Parameter(digits.parse().unwrap_or(u32::MAX));
-        let at = self.at();
+        let at = self.next_token_position();
         self.advance();
         self.indirection(Expr { kind, at })
     }
 }
 
 /// Builds a prefix operator node.
-fn prefixed(op: Operator, arg: Expr, at: At) -> Expr {
+fn prefixed(op: Operator, arg: Expr, at: SourcePosition) -> Expr {
     Expr { kind: ExprKind::Unary { op, arg: Box::new(arg) }, at }
 }
 
 /// Builds a negation. A minus before a numeric literal is folded into the literal.
-fn negated(op: Operator, mut arg: Expr, at: At) -> Expr {
+fn negated(op: Operator, mut arg: Expr, at: SourcePosition) -> Expr {
     match &mut arg.kind {
         ExprKind::Literal(Literal::Integer(value)) => *value = value.wrapping_neg(),
         ExprKind::Literal(Literal::Number(digits)) => match digits.strip_prefix('-') {

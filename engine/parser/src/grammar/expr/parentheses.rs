@@ -1,7 +1,7 @@
 //! Parses operands that start with a parenthesis: expressions, row constructors and subqueries.
 
-use super::Binding;
-use crate::ast::{At, Expr, ExprKind, FunctionCall, Query, Spelling};
+use super::Precedence;
+use crate::ast::{Expr, ExprKind, FunctionCall, Query, SourcePosition, Spelling};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
@@ -16,7 +16,7 @@ impl Parser<'_> {
         let mut expr = self.innermost()?;
         loop {
             open -= 1;
-            let at = self.place(outermost + open);
+            let at = self.token_position(outermost + open);
             expr = if self.is_sign(Sign::Comma) {
                 self.row(expr, at, restricted && open == 0)?
             } else {
@@ -45,7 +45,7 @@ impl Parser<'_> {
             return self.subquery();
         }
         let operand = self.operand(false)?;
-        self.operators(operand, Binding::Nothing, false)
+        self.operators(operand, Precedence::Nothing, false)
     }
 
     /// Parses the continuation after an inner parenthesized item. This is where `((SELECT 1) UNION SELECT 2)` and `((SELECT 1) +
@@ -54,11 +54,11 @@ impl Parser<'_> {
         if matches!(inner.kind, ExprKind::Subquery(_)) && self.is_query_continued() {
             return self.continued_subquery(inner);
         }
-        self.operators(inner, Binding::Nothing, false)
+        self.operators(inner, Precedence::Nothing, false)
     }
 
     /// Parses the closing parenthesis and any subscripts or field selections after it.
-    fn closed(&mut self, mut expr: Expr, at: At) -> Parse<Expr> {
+    fn closed(&mut self, mut expr: Expr, at: SourcePosition) -> Parse<Expr> {
         self.expect_sign(Sign::RightParen)?;
         if matches!(expr.kind, ExprKind::Subquery(_)) {
             expr.at = at;
@@ -73,7 +73,7 @@ impl Parser<'_> {
     /// Parses a subquery up to its closing parenthesis.
     #[inline(never)]
     fn subquery(&mut self) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         let query = self.query()?;
         self.whole_subquery(query, at)
     }
@@ -88,7 +88,7 @@ impl Parser<'_> {
 
     /// Checks that the closing parenthesis follows `query` and wraps it as an expression. A query can be an operand only inside
     /// its own parentheses.
-    fn whole_subquery(&mut self, query: Box<Query>, at: At) -> Parse<Expr> {
+    fn whole_subquery(&mut self, query: Box<Query>, at: SourcePosition) -> Parse<Expr> {
         if !self.is_sign(Sign::RightParen) {
             return Err(self.unexpected());
         }
@@ -97,7 +97,7 @@ impl Parser<'_> {
 
     /// Parses the rest of the row constructor `(first, ...)`, starting at the first comma.
     #[inline(never)]
-    fn row(&mut self, first: Expr, at: At, restricted: bool) -> Parse<Expr> {
+    fn row(&mut self, first: Expr, at: SourcePosition, restricted: bool) -> Parse<Expr> {
         let mut fields = vec![first];
         while self.eat_sign(Sign::Comma) {
             fields.push(self.expression()?);
@@ -109,7 +109,7 @@ impl Parser<'_> {
     /// Parses `ROW (a, b)`.
     #[inline(never)]
     pub(super) fn explicit_row(&mut self, restricted: bool) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect(K::Row)?;
         self.expect_sign(Sign::LeftParen)?;
         let fields =
@@ -123,16 +123,16 @@ impl Parser<'_> {
         if restricted || !self.is(K::Overlaps) {
             return Ok(left);
         }
-        let at = self.at();
+        let at = self.next_token_position();
         self.advance();
-        let right_at = self.at();
+        let right_at = self.next_token_position();
         let right = if self.is(K::Row) { self.explicit_row(true)?.kind } else { self.implicit_row()? };
         let mut args = Vec::with_capacity(4);
         for (side, row, place) in [("left", left.kind, left.at), ("right", right, right_at)] {
             let fields = if let ExprKind::Row { fields, .. } = row { fields } else { Vec::new() };
             if fields.len() != 2 {
                 let message = format!("wrong number of parameters on {side} side of OVERLAPS expression");
-                return Err(self.refuse(message, place));
+                return Err(self.error_at(message, place));
             }
             args.extend(fields);
         }

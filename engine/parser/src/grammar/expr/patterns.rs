@@ -1,14 +1,14 @@
 //! Parses LIKE, ILIKE, SIMILAR TO, BETWEEN and IN, each with an optional NOT.
 
-use super::Binding;
-use crate::ast::{At, Expr, ExprKind, Matching, Operator};
+use super::Precedence;
+use crate::ast::{Expr, ExprKind, Matching, Operator, SourcePosition};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
     /// Parses [NOT] IN, BETWEEN, LIKE, ILIKE or SIMILAR TO after the operand `left`.
     #[inline(never)]
     pub(super) fn pattern_condition(&mut self, left: Expr) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         let negated = self.eat(K::Not);
         match self.keyword() {
             Some(K::In) => self.in_condition(left, negated, at),
@@ -21,7 +21,7 @@ impl Parser<'_> {
     }
 
     /// Parses `BETWEEN [SYMMETRIC] low AND high`.
-    fn between(&mut self, left: Expr, negated: bool, at: At) -> Parse<Expr> {
+    fn between(&mut self, left: Expr, negated: bool, at: SourcePosition) -> Parse<Expr> {
         self.expect(K::Between)?;
         let symmetric = self.eat(K::Symmetric);
         if !symmetric {
@@ -29,13 +29,13 @@ impl Parser<'_> {
         }
         let low = Box::new(self.restricted_expression()?);
         self.expect(K::And)?;
-        let high = Box::new(self.operation(Binding::Pattern, false)?);
-        self.wrap()?;
+        let high = Box::new(self.operation(Precedence::Pattern, false)?);
+        self.deepen_subtree()?;
         Ok(Expr { kind: ExprKind::Between { arg: Box::new(left), low, high, symmetric, negated }, at })
     }
 
     /// Parses `LIKE pattern [ESCAPE x]`, `LIKE ANY (...)`.
-    fn like(&mut self, left: Expr, matching: Matching, negated: bool, at: At) -> Parse<Expr> {
+    fn like(&mut self, left: Expr, matching: Matching, negated: bool, at: SourcePosition) -> Parse<Expr> {
         self.advance();
         if matching == Matching::Similar {
             self.expect(K::To)?;
@@ -48,10 +48,13 @@ impl Parser<'_> {
             };
             return self.quantified(left, Operator { qualifier: Vec::new(), symbol: symbol.into() }, at);
         }
-        let pattern = Box::new(self.operation(Binding::Pattern, false)?);
-        let escape =
-            if self.eat(K::Escape) { Some(Box::new(self.operation(Binding::Pattern, false)?)) } else { None };
-        self.wrap()?;
+        let pattern = Box::new(self.operation(Precedence::Pattern, false)?);
+        let escape = if self.eat(K::Escape) {
+            Some(Box::new(self.operation(Precedence::Pattern, false)?))
+        } else {
+            None
+        };
+        self.deepen_subtree()?;
         Ok(Expr { kind: ExprKind::Like { matching, arg: Box::new(left), pattern, escape, negated }, at })
     }
 }

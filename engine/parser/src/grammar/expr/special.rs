@@ -1,7 +1,7 @@
 //! Parses operands that start with a keyword: CASE, ARRAY, EXISTS, and functions with special syntax.
 
-use super::Binding;
-use crate::ast::{At, Expr, ExprKind, FunctionCall, KeywordValue, Literal, Spelling, TypeName};
+use super::Precedence;
+use crate::ast::{Expr, ExprKind, FunctionCall, KeywordValue, Literal, SourcePosition, Spelling, TypeName};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::grammar::types::{integer_literal, system_name, system_type};
 
@@ -28,7 +28,7 @@ impl Parser<'_> {
 
     #[inline(never)]
     fn word_literal(&mut self, word: K) -> Expr {
-        let at = self.at();
+        let at = self.next_token_position();
         self.advance();
         let literal = if word == K::Null { Literal::Null } else { Literal::Bool(word == K::True) };
         Expr { kind: ExprKind::Literal(literal), at }
@@ -36,15 +36,15 @@ impl Parser<'_> {
 
     #[inline(never)]
     fn default_value(&mut self) -> Expr {
-        let at = self.at();
+        let at = self.next_token_position();
         self.advance();
         Expr { kind: ExprKind::Default, at }
     }
 
     /// Parses the UNIQUE predicate and returns PostgreSQL's "not yet implemented" error.
     #[inline(never)]
-    fn refuse_unique(&mut self) -> crate::error::Refusal {
-        let at = self.at();
+    fn refuse_unique(&mut self) -> crate::error::BoxedSyntaxError {
+        let at = self.next_token_position();
         self.advance();
         if self.eat(K::Nulls) {
             self.eat(K::Not);
@@ -68,7 +68,7 @@ impl Parser<'_> {
                 if !ty.modifiers.is_empty() {
                     return self.typed_constant(ty);
                 }
-                let (at, string_at) = (self.at(), self.at());
+                let (at, string_at) = (self.next_token_position(), self.next_token_position());
                 let value = ExprKind::Literal(Literal::String(self.string()?));
                 self.interval_range(&mut ty)?;
                 let arg = Box::new(Expr { kind: value, at: string_at });
@@ -81,7 +81,7 @@ impl Parser<'_> {
     /// Parses `CASE x WHEN a THEN b ELSE c END`.
     #[inline(never)]
     fn case(&mut self) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect(K::Case)?;
         let operand = if self.is(K::When) { None } else { Some(Box::new(self.expression()?)) };
         let mut whens = Vec::new();
@@ -99,7 +99,7 @@ impl Parser<'_> {
     /// Parses `ARRAY[a, b]`, `ARRAY(SELECT ...)`.
     #[inline(never)]
     fn array(&mut self) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect(K::Array)?;
         if self.is_sign(Sign::LeftParen) {
             let query = self.query_in_parentheses()?;
@@ -111,7 +111,7 @@ impl Parser<'_> {
 
     /// Parses the bracketed elements of an array constructor: `[a, b]` or nested `[[a], [b]]`.
     fn array_elements(&mut self) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect_sign(Sign::LeftBracket)?;
         let elements = if self.is_sign(Sign::RightBracket) {
             Vec::new()
@@ -127,7 +127,7 @@ impl Parser<'_> {
     /// Parses `EXISTS (SELECT ...)`.
     #[inline(never)]
     fn exists(&mut self) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect(K::Exists)?;
         Ok(Expr { kind: ExprKind::Exists(self.query_in_parentheses()?), at })
     }
@@ -135,7 +135,7 @@ impl Parser<'_> {
     /// Parses `GROUPING (a, b)`.
     #[inline(never)]
     fn grouping(&mut self) -> Parse<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect(K::Grouping)?;
         Ok(Expr { kind: ExprKind::Grouping(self.parenthesised_list(Self::expression)?), at })
     }
@@ -143,7 +143,7 @@ impl Parser<'_> {
     /// Parses a function with special syntax (func_expr_common_subexpr). Returns `None` if `word` does not start one here.
     #[inline(never)]
     pub(crate) fn special_function(&mut self, word: K, opens: bool) -> Parse<Option<Expr>> {
-        let at = self.at();
+        let at = self.next_token_position();
         if let Some(value) = self.keyword_value(word, opens)? {
             return Ok(Some(Expr { kind: ExprKind::Keyword(value), at }));
         }
@@ -157,7 +157,7 @@ impl Parser<'_> {
         if !opens && word != K::Cast {
             return Ok(None);
         }
-        let inner: fn(&mut Self, At) -> Parse<Expr> = match word {
+        let inner: fn(&mut Self, SourcePosition) -> Parse<Expr> = match word {
             K::Cast => Self::explicit_cast,
             K::Treat => Self::treat,
             K::Extract => Self::extract,
@@ -210,26 +210,26 @@ impl Parser<'_> {
     }
 
     /// Parses the arguments of COALESCE, GREATEST or LEAST.
-    fn expression_list(&mut self, at: At, kind: fn(Vec<Expr>) -> ExprKind) -> Parse<Expr> {
+    fn expression_list(&mut self, at: SourcePosition, kind: fn(Vec<Expr>) -> ExprKind) -> Parse<Expr> {
         Ok(Expr { kind: kind(self.comma_list(Self::expression)?), at })
     }
 
     /// Parses `a, b` in NULLIF.
-    fn null_if(&mut self, at: At) -> Parse<Expr> {
+    fn null_if(&mut self, at: SourcePosition) -> Parse<Expr> {
         let first = Box::new(self.expression()?);
         self.expect_sign(Sign::Comma)?;
         Ok(Expr { kind: ExprKind::NullIf(first, Box::new(self.expression()?)), at })
     }
 
     /// Parses `x AS type` in CAST.
-    fn explicit_cast(&mut self, at: At) -> Parse<Expr> {
+    fn explicit_cast(&mut self, at: SourcePosition) -> Parse<Expr> {
         let arg = Box::new(self.expression()?);
         self.expect(K::As)?;
         Ok(Expr { kind: ExprKind::Cast { arg, ty: Box::new(self.type_name()?) }, at })
     }
 
     /// Parses `x AS type` in TREAT. As in PostgreSQL, this becomes a call of the function named after the type.
-    fn treat(&mut self, at: At) -> Parse<Expr> {
+    fn treat(&mut self, at: SourcePosition) -> Parse<Expr> {
         let arg = self.expression()?;
         self.expect(K::As)?;
         let TypeName { name, .. } = self.type_name()?;
@@ -237,8 +237,8 @@ impl Parser<'_> {
     }
 
     /// Parses `year FROM x` in EXTRACT.
-    fn extract(&mut self, at: At) -> Parse<Expr> {
-        let field_at = self.at();
+    fn extract(&mut self, at: SourcePosition) -> Parse<Expr> {
+        let field_at = self.next_token_position();
         let field = match self.kind() {
             TokenKind::String => self.string()?,
             TokenKind::Identifier | TokenKind::QuotedIdentifier => self.identifier()?,
@@ -254,7 +254,7 @@ impl Parser<'_> {
     }
 
     /// Parses `a IN b` in POSITION.
-    fn position(&mut self, at: At) -> Parse<Expr> {
+    fn position(&mut self, at: SourcePosition) -> Parse<Expr> {
         let sought = self.restricted_expression()?;
         self.expect(K::In)?;
         let args = vec![self.restricted_expression()?, sought];
@@ -262,7 +262,7 @@ impl Parser<'_> {
     }
 
     /// Parses `x FROM a FOR b` and its variants in SUBSTRING, or arguments separated by commas.
-    fn substring(&mut self, at: At) -> Parse<Expr> {
+    fn substring(&mut self, at: SourcePosition) -> Parse<Expr> {
         let first = match self.first_argument("substring", at)? {
             Ok(first) => first,
             Err(call) => return Ok(call),
@@ -278,7 +278,7 @@ impl Parser<'_> {
             self.expect(K::Escape)?;
             args.push(self.expression()?);
         } else {
-            let length_at = self.at();
+            let length_at = self.next_token_position();
             self.expect(K::For)?;
             let length = self.expression()?;
             if self.eat(K::From) {
@@ -293,7 +293,7 @@ impl Parser<'_> {
     }
 
     /// Parses `x PLACING y FROM a FOR b` in OVERLAY, or arguments separated by commas.
-    fn overlay(&mut self, at: At) -> Parse<Expr> {
+    fn overlay(&mut self, at: SourcePosition) -> Parse<Expr> {
         let first = match self.first_argument("overlay", at)? {
             Ok(first) => first,
             Err(call) => return Ok(call),
@@ -310,24 +310,24 @@ impl Parser<'_> {
 
     /// Parses the first argument of SUBSTRING or OVERLAY. If the call uses ordinary comma-separated arguments, returns the whole
     /// call in the inner `Err`.
-    fn first_argument(&mut self, name: &str, at: At) -> Parse<Result<Expr, Expr>> {
+    fn first_argument(&mut self, name: &str, at: SourcePosition) -> Parse<Result<Expr, Expr>> {
         let mut call =
             FunctionCall::plain(crate::ast::ObjectName { parts: vec![name.to_owned()], at }, Vec::new());
         if !self.is_sign(Sign::RightParen) {
-            call.args.push(self.argument(Binding::Substring)?);
+            call.args.push(self.argument(Precedence::Substring)?);
             let named = call.args[0].name.is_some();
             if !named && !self.is_sign(Sign::Comma) && !self.is_sign(Sign::RightParen) {
                 return Ok(Ok(call.args.remove(0).value));
             }
             while self.eat_sign(Sign::Comma) {
-                call.args.push(self.argument(Binding::Nothing)?);
+                call.args.push(self.argument(Precedence::Nothing)?);
             }
         }
         Ok(Err(call.into_expr()))
     }
 
     /// Parses `BOTH x FROM y` and its variants in TRIM.
-    fn trim(&mut self, at: At) -> Parse<Expr> {
+    fn trim(&mut self, at: SourcePosition) -> Parse<Expr> {
         let (name, spelling) = match self.keyword() {
             Some(K::Leading) => ("ltrim", Spelling::TrimLeading),
             Some(K::Trailing) => ("rtrim", Spelling::TrimTrailing),
@@ -353,7 +353,7 @@ impl Parser<'_> {
     }
 
     /// Parses `x, NFC` in NORMALIZE.
-    fn normalize(&mut self, at: At) -> Parse<Expr> {
+    fn normalize(&mut self, at: SourcePosition) -> Parse<Expr> {
         let mut args = vec![self.expression()?];
         if self.eat_sign(Sign::Comma) {
             args.push(self.normal_form().ok_or_else(|| self.unexpected())?);
@@ -363,7 +363,7 @@ impl Parser<'_> {
 
     /// Parses NFC, NFD, NFKC or NFKD as a string literal, if present.
     pub(super) fn normal_form(&mut self) -> Option<Expr> {
-        let at = self.at();
+        let at = self.next_token_position();
         let form = match self.keyword()? {
             K::Nfc => "NFC",
             K::Nfd => "NFD",

@@ -1,13 +1,13 @@
 //! Parses the SQL/XML functions and XMLTABLE.
 
 use crate::ast::{
-    At, Expr, ExprKind, FunctionCall, Spelling, XmlAttribute, XmlFunction, XmlStandalone, XmlTable,
-    XmlTableColumn,
+    Expr, ExprKind, FunctionCall, SourcePosition, Spelling, XmlAttribute, XmlFunction, XmlStandalone,
+    XmlTable, XmlTableColumn,
 };
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 /// A parser for the arguments of an XML function that starts at the given position.
-type Arguments<'a> = fn(&mut Parser<'a>, At) -> Parse<Expr>;
+type Arguments<'a> = fn(&mut Parser<'a>, SourcePosition) -> Parse<Expr>;
 
 impl<'a> Parser<'a> {
     /// Returns the argument parser for the XML function `word`, if it is one.
@@ -26,7 +26,7 @@ impl<'a> Parser<'a> {
     }
 
     /// Runs `arguments` and wraps the result in an expression.
-    fn xml(&mut self, at: At, arguments: fn(&mut Self) -> Parse<XmlFunction>) -> Parse<Expr> {
+    fn xml(&mut self, at: SourcePosition, arguments: fn(&mut Self) -> Parse<XmlFunction>) -> Parse<Expr> {
         Ok(Expr { kind: ExprKind::Xml(Box::new(arguments(self)?)), at })
     }
 
@@ -109,7 +109,7 @@ impl<'a> Parser<'a> {
     }
 
     /// Parses `path PASSING document` in XMLEXISTS.
-    fn xml_exists(&mut self, at: At) -> Parse<Expr> {
+    fn xml_exists(&mut self, at: SourcePosition) -> Parse<Expr> {
         let args = vec![self.primary()?, self.xml_document()?];
         Ok(FunctionCall::spelled("xmlexists", args, Spelling::XmlExists, at).into_expr())
     }
@@ -167,28 +167,28 @@ impl<'a> Parser<'a> {
         column.ty = Some(self.type_name()?);
         let mut nullable = false;
         loop {
-            let at = self.at();
+            let at = self.next_token_position();
             if self.eat(K::Default) {
                 let twice = column.default.replace(self.restricted_expression()?).is_some();
                 if twice {
-                    return Err(self.refuse("only one DEFAULT value is allowed", at));
+                    return Err(self.error_at("only one DEFAULT value is allowed", at));
                 }
             } else if self.is(K::Null) || self.is(K::Not) {
                 let not = self.eat(K::Not);
                 self.expect(K::Null)?;
                 if column.not_null || nullable {
                     let message = "conflicting or redundant NULL / NOT NULL declarations for column";
-                    return Err(self.refuse(format!("{message} \"{}\"", column.name), at));
+                    return Err(self.error_at(format!("{message} \"{}\"", column.name), at));
                 }
                 (column.not_null, nullable) = (not, !not);
             } else if matches!(self.kind(), TokenKind::Identifier | TokenKind::QuotedIdentifier) {
                 let option = self.identifier()?;
                 let value = self.restricted_expression()?;
                 if option != "path" {
-                    return Err(self.refuse(format!("unrecognized column option \"{option}\""), at));
+                    return Err(self.error_at(format!("unrecognized column option \"{option}\""), at));
                 }
                 if column.path.replace(value).is_some() {
-                    return Err(self.refuse("only one PATH value per column is allowed", at));
+                    return Err(self.error_at("only one PATH value per column is allowed", at));
                 }
             } else {
                 return Ok(column);

@@ -1,8 +1,8 @@
 //! Parses the clauses that apply to a query's whole result: ORDER BY, LIMIT, OFFSET and FOR UPDATE.
 
-use crate::ast::{At, Expr, Limit, LockStrength, LockWait, LockingClause, Query, SortBy};
+use crate::ast::{Expr, Limit, LockStrength, LockWait, LockingClause, Query, SortBy, SourcePosition};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
-use crate::grammar::expr::Binding;
+use crate::grammar::expr::Precedence;
 use crate::grammar::types::integer_literal;
 
 /// The clauses that follow a query's body.
@@ -11,7 +11,7 @@ struct Clauses {
     order_by: Vec<SortBy>,
     limit: Option<Limit>,
     /// The source position of the row count, if one was written.
-    limit_at: Option<At>,
+    limit_at: Option<SourcePosition>,
     offset: Option<Expr>,
     locking: Vec<LockingClause>,
 }
@@ -28,7 +28,7 @@ impl Parser<'_> {
         if !is_locked {
             clauses.locking = self.locking_clauses()?;
         }
-        let refuse = |what, at| Err(self.refuse(format!("multiple {what} clauses not allowed"), at));
+        let refuse = |what, at| Err(self.error_at(format!("multiple {what} clauses not allowed"), at));
         if let Some(first) = clauses.order_by.first() {
             if !query.order_by.is_empty() {
                 return refuse("ORDER BY", first.value.leftmost());
@@ -44,7 +44,7 @@ impl Parser<'_> {
         }
         let Some(limit) = clauses.limit else { return Ok(()) };
         if query.limit.is_some() {
-            let mut error = self.refuse("multiple LIMIT clauses not allowed", At(0));
+            let mut error = self.error_at("multiple LIMIT clauses not allowed", SourcePosition(0));
             error.at = clauses.limit_at.map(|at| at.0 as usize);
             return Err(error);
         }
@@ -91,14 +91,14 @@ impl Parser<'_> {
     /// Parses LIMIT and OFFSET in either order, each at most once.
     fn limits(&mut self, clauses: &mut Clauses) -> Parse<()> {
         loop {
-            let at = self.at();
+            let at = self.next_token_position();
             if clauses.limit.is_none() && self.eat(K::Limit) {
-                clauses.limit_at = Some(self.at());
+                clauses.limit_at = Some(self.next_token_position());
                 let count = if self.eat(K::All) { None } else { Some(self.expression()?) };
                 clauses.limit = Some(Limit { count, with_ties: false });
                 if self.eat_sign(Sign::Comma) {
                     self.expression()?;
-                    let mut error = self.refuse("LIMIT #,# syntax is not supported", at);
+                    let mut error = self.error_at("LIMIT #,# syntax is not supported", at);
                     error.hint = Some("Use separate LIMIT and OFFSET clauses.".to_owned());
                     return Err(error);
                 }
@@ -113,11 +113,11 @@ impl Parser<'_> {
     }
 
     /// Parses `FIRST 3 ROWS WITH TIES` after FETCH.
-    fn fetch_first(&mut self, count_at: &mut Option<At>) -> Parse<Limit> {
+    fn fetch_first(&mut self, count_at: &mut Option<SourcePosition>) -> Parse<Limit> {
         if !self.eat(K::First) {
             self.expect(K::Next)?;
         }
-        let at = self.at();
+        let at = self.next_token_position();
         let is_counted = !self.is_at(1, K::Only) && !self.is_at(1, K::With);
         let count = if !is_counted && (self.is(K::Row) || self.is(K::Rows)) {
             integer_literal(1, at)
@@ -148,7 +148,7 @@ impl Parser<'_> {
         if may_name_rows && (self.eat(K::Rows) || self.eat(K::Row)) {
             return Ok(first);
         }
-        self.operators(first, Binding::Nothing, false)
+        self.operators(first, Precedence::Nothing, false)
     }
 
     /// Whether a sign and a number follow.
@@ -161,7 +161,7 @@ impl Parser<'_> {
     fn locking_clauses(&mut self) -> Parse<Vec<LockingClause>> {
         let mut clauses = Vec::new();
         while self.is(K::For) {
-            let at = self.at();
+            let at = self.next_token_position();
             self.advance();
             if clauses.is_empty() && self.eat(K::Read) {
                 self.expect(K::Only)?;

@@ -1,6 +1,6 @@
 //! Parses joins and parenthesized items in FROM (table_ref, joined_table).
 
-use crate::ast::{At, FromItem, JoinCondition, JoinKind, Query, QueryBody};
+use crate::ast::{FromItem, JoinCondition, JoinKind, Query, QueryBody, SourcePosition};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 /// The contents of a parenthesized FROM item.
@@ -37,7 +37,7 @@ impl Parser<'_> {
         if !self.is_sign(Sign::LeftParen) {
             return self.table_or_function();
         }
-        let at = self.at();
+        let at = self.next_token_position();
         match self.tables_in_parentheses()? {
             Inside::Query(query) => self.aliased_query(query, false, at),
             Inside::Join(join) => self.aliased_join(join),
@@ -52,7 +52,7 @@ impl Parser<'_> {
             self.expect_sign(Sign::RightParen)?;
             return Ok(Inside::Query(query));
         }
-        let at = self.at();
+        let at = self.next_token_position();
         let first = if !self.is_sign(Sign::LeftParen) {
             self.table_or_function()?
         } else {
@@ -85,7 +85,7 @@ impl Parser<'_> {
     /// Parses the joins that follow the FROM item `left`.
     fn joins(&mut self, mut left: FromItem) -> Parse<FromItem> {
         loop {
-            let at = self.at();
+            let at = self.next_token_position();
             let Some((kind, condition)) = self.join_words()? else { return Ok(left) };
             // `a JOIN b JOIN c ON x ON y` joins b and c first, on the condition x.
             let right = if condition == Condition::Written {
@@ -101,7 +101,7 @@ impl Parser<'_> {
                 Condition::Natural => JoinCondition::Natural,
                 Condition::Written => self.join_condition()?,
             };
-            self.wrap()?;
+            self.deepen_subtree()?;
             let (left_side, right) = (Box::new(left), Box::new(right));
             left = FromItem::Join { kind, left: left_side, right, condition, alias: None, at };
         }
@@ -153,7 +153,12 @@ impl Parser<'_> {
     }
 
     /// Parses the mandatory alias of a subquery in FROM.
-    pub(super) fn aliased_query(&mut self, query: Box<Query>, lateral: bool, at: At) -> Parse<FromItem> {
+    pub(super) fn aliased_query(
+        &mut self,
+        query: Box<Query>,
+        lateral: bool,
+        at: SourcePosition,
+    ) -> Parse<FromItem> {
         let alias = self.alias()?;
         if alias.is_some() {
             return Ok(FromItem::Query { lateral, query, alias, at });
@@ -162,7 +167,7 @@ impl Parser<'_> {
             QueryBody::Values(_) => ("VALUES", "VALUES"),
             _ => ("subquery", "SELECT"),
         };
-        let mut error = self.refuse(format!("{what} in FROM must have an alias"), at);
+        let mut error = self.error_at(format!("{what} in FROM must have an alias"), at);
         error.hint = Some(format!("For example, FROM ({example} ...) [AS] foo."));
         Err(error)
     }

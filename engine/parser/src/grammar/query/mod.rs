@@ -7,7 +7,7 @@ mod tables;
 mod with;
 
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
-use crate::ast::{At, Query, QueryBody, SetOperation, SetOperator, With};
+use crate::ast::{Query, QueryBody, SetOperation, SetOperator, SourcePosition, With};
 
 impl Parser<'_> {
     /// Whether a query without parentheses begins here.
@@ -31,7 +31,7 @@ impl Parser<'_> {
         // Parsing a query needs twice as much stack as parsing an expression.
         let beside = self.enter(2)?;
         let with = if self.is(K::With) { Some(self.with()?) } else { None };
-        let query = self.query_behind(with)?;
+        let query = self.query_after_with(with)?;
         self.leave(beside);
         Ok(query)
     }
@@ -42,12 +42,12 @@ impl Parser<'_> {
     }
 
     /// Parses a query whose WITH clause, if any, has already been parsed.
-    pub(crate) fn query_behind(&mut self, with: Option<With>) -> Parse<Box<Query>> {
+    pub(crate) fn query_after_with(&mut self, with: Option<With>) -> Parse<Box<Query>> {
         let first = self.query_operand()?;
         let mut query = self.continued_query(first)?;
         if let Some(with) = with {
             if query.with.is_some() {
-                return Err(self.refuse("multiple WITH clauses not allowed", with.at));
+                return Err(self.error_at("multiple WITH clauses not allowed", with.at));
             }
             query.with = Some(with);
         }
@@ -70,7 +70,7 @@ impl Parser<'_> {
                 self.eat(K::Distinct);
             }
             if !left.has_operations() {
-                self.wrap()?;
+                self.deepen_subtree()?;
             }
             let right = self.nested(|p| {
                 let right = p.query_operand()?;
@@ -83,7 +83,7 @@ impl Parser<'_> {
 
     /// Parses one operand of a set operation (select_clause).
     fn query_operand(&mut self) -> Parse<Box<Query>> {
-        let at = self.at();
+        let at = self.next_token_position();
         let body = match self.keyword() {
             Some(K::Select) => QueryBody::Select(self.select()?),
             Some(K::Values) => self.values()?,
@@ -113,7 +113,7 @@ fn set_operator(token: TokenKind) -> Option<(SetOperator, u8)> {
 
 impl Query {
     /// Builds a query with no WITH, ORDER BY, LIMIT or locking clauses.
-    pub(crate) fn bare(body: QueryBody, at: At) -> Box<Query> {
+    pub(crate) fn bare(body: QueryBody, at: SourcePosition) -> Box<Query> {
         let query = Query {
             with: None,
             body,

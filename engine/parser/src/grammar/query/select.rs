@@ -5,7 +5,7 @@ use crate::ast::{
     Target, Window,
 };
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
-use crate::grammar::expr::Binding;
+use crate::grammar::expr::Precedence;
 
 impl Parser<'_> {
     /// Parses a SELECT up to its WINDOW clause. The node is built on the heap to save stack in deeply nested queries.
@@ -74,11 +74,11 @@ impl Parser<'_> {
 
     /// Parses a select-list item: `*`, `value`, `value AS name` or `value name` (target_el).
     pub(crate) fn target(&mut self) -> Parse<Target> {
-        let at = self.at();
+        let at = self.next_token_position();
         if self.eat_sign(Sign::Star) {
             return Ok(Target { value: Expr { kind: ExprKind::Star(Vec::new()), at }, alias: None });
         }
-        let value = self.operation(Binding::Target, false)?;
+        let value = self.operation(Precedence::Target, false)?;
         let alias = if self.eat(K::As) { Some(self.column_label()?) } else { self.bare_label() };
         Ok(Target { value, alias })
     }
@@ -149,7 +149,7 @@ impl Parser<'_> {
     #[inline(never)]
     pub(super) fn table_command(&mut self) -> Parse<QueryBody> {
         self.expect(K::Table)?;
-        let star = Expr { kind: ExprKind::Star(Vec::new()), at: self.at() };
+        let star = Expr { kind: ExprKind::Star(Vec::new()), at: self.next_token_position() };
         let relation = self.relation()?;
         Ok(QueryBody::Select(Box::new(Select {
             targets: vec![Target { value: star, alias: None }],

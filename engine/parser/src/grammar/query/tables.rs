@@ -11,7 +11,7 @@ impl Parser<'_> {
     pub(super) fn table_or_function(&mut self) -> Parse<FromItem> {
         let lateral = self.eat(K::Lateral);
         if lateral && self.is_sign(Sign::LeftParen) {
-            let at = self.at();
+            let at = self.next_token_position();
             let query = self.query_in_parentheses()?;
             return self.aliased_query(query, true, at);
         }
@@ -54,7 +54,7 @@ impl Parser<'_> {
         {
             return Ok(expr);
         }
-        let at = self.at();
+        let at = self.next_token_position();
         Ok(Expr { kind: ExprKind::Call(self.function_call()?), at })
     }
 

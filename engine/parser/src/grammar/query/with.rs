@@ -7,7 +7,7 @@ impl Parser<'_> {
     /// Parses `WITH [RECURSIVE] name AS (...), ...`.
     #[inline(never)]
     pub(crate) fn with(&mut self) -> Parse<With> {
-        let at = self.at();
+        let at = self.next_token_position();
         self.expect(K::With)?;
         // `recursive` may be the name of the first CTE.
         let is_name = self.is_at(1, K::As) || self.is_sign_at(1, Sign::LeftParen);
@@ -17,11 +17,11 @@ impl Parser<'_> {
 
     /// Parses `name (columns) AS [NOT] MATERIALIZED (...) SEARCH ... CYCLE ...` (common_table_expr).
     fn common_table(&mut self) -> Parse<CommonTable> {
-        let at = self.at();
+        let at = self.next_token_position();
         let name = self.identifier()?;
         let columns = self.optional_column_names()?;
         self.expect(K::As)?;
-        let materialized = if self.eat_unbound(K::Not) {
+        let materialized = if self.eat_plain_keyword(K::Not) {
             self.expect(K::Materialized)?;
             Some(false)
         } else {
@@ -35,7 +35,7 @@ impl Parser<'_> {
 
     /// Parses `SEARCH DEPTH FIRST BY a, b SET c`, if present.
     fn search(&mut self) -> Parse<Option<Search>> {
-        let at = self.at();
+        let at = self.next_token_position();
         if !self.eat(K::Search) {
             return Ok(None);
         }
@@ -51,7 +51,7 @@ impl Parser<'_> {
 
     /// Parses `CYCLE a, b SET c TO x DEFAULT y USING d`, if present.
     fn cycle(&mut self) -> Parse<Option<Cycle>> {
-        let at = self.at();
+        let at = self.next_token_position();
         if !self.eat(K::Cycle) {
             return Ok(None);
         }

@@ -12,14 +12,14 @@ impl Parser<'_> {
         let (source, from);
         if self.is_sign(Sign::LeftParen) {
             source = self.parenthesised(|p| {
-                let at = p.at();
+                let at = p.next_token_position();
                 let statement = p.preparable()?;
                 Ok(CopySource::Statement(statement, p.source_from(at)))
             })?;
             self.expect(K::To)?;
             from = false;
         } else {
-            let at = self.at();
+            let at = self.next_token_position();
             if self.eat(K::Binary) {
                 let value = Some(OptionValue::Word("binary".to_owned()));
                 options.push(DefinitionOption { name: "format".to_owned(), value, at });
@@ -37,7 +37,7 @@ impl Parser<'_> {
         if is_table {
             options.extend(self.copy_delimiters()?);
         }
-        self.eat_unbound(K::With);
+        self.eat_plain_keyword(K::With);
         if self.is_sign(Sign::LeftParen) {
             options.extend(self.parenthesised_list(Self::copy_option)?);
         } else {
@@ -45,13 +45,13 @@ impl Parser<'_> {
                 options.push(option);
             }
         }
-        let at = self.at();
+        let at = self.next_token_position();
         let filter = if is_table && self.eat(K::Where) { Some(self.expression()?) } else { None };
         if program && file.is_none() {
             return Err(SyntaxError::new("STDIN/STDOUT not allowed with PROGRAM", SyntaxErrorCode::Syntax));
         }
         if filter.is_some() && !from {
-            return Err(self.refuse("WHERE clause not allowed with COPY TO", at));
+            return Err(self.error_at("WHERE clause not allowed with COPY TO", at));
         }
         Ok(Statement::Copy(Box::new(Copy { source, from, program, file, options, filter })))
     }
@@ -64,7 +64,7 @@ impl Parser<'_> {
     /// Parses [USING] DELIMITERS 'x', if present.
     fn copy_delimiters(&mut self) -> Parse<Option<DefinitionOption>> {
         let using = self.eat(K::Using);
-        let at = self.at();
+        let at = self.next_token_position();
         if using {
             self.expect(K::Delimiters)?;
         } else if !self.eat(K::Delimiters) {
@@ -76,7 +76,7 @@ impl Parser<'_> {
 
     /// Parses `name [value]` (copy_generic_opt_elem).
     fn copy_option(&mut self) -> Parse<DefinitionOption> {
-        let at = self.at();
+        let at = self.next_token_position();
         let name = self.column_label()?;
         let value = if self.eat_sign(Sign::Star) {
             Some(OptionValue::Star)
@@ -90,7 +90,7 @@ impl Parser<'_> {
 
     /// Parses an option in the legacy syntax without parentheses, if present, and converts it to the modern form (copy_opt_item).
     fn old_copy_option(&mut self) -> Parse<Option<DefinitionOption>> {
-        let at = self.at();
+        let at = self.next_token_position();
         let Some(word) = self.keyword() else { return Ok(None) };
         if !matches!(
             word,
@@ -115,7 +115,7 @@ impl Parser<'_> {
             K::Force => {
                 let (name, may_be_all) = if self.eat(K::Quote) {
                     ("force_quote", true)
-                } else if self.eat_unbound(K::Not) {
+                } else if self.eat_plain_keyword(K::Not) {
                     self.expect(K::Null)?;
                     ("force_not_null", false)
                 } else {

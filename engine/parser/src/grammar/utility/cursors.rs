@@ -26,12 +26,12 @@ impl Parser<'_> {
             }
         }
         self.expect(K::Cursor)?;
-        let hold = self.eat_unbound(K::With);
+        let hold = self.eat_plain_keyword(K::With);
         if hold || self.eat(K::Without) {
             self.expect(K::Hold)?;
         }
         self.expect(K::For)?;
-        let at = self.at();
+        let at = self.next_token_position();
         let query = self.query()?;
         let text = self.source_from(at);
         for (both, message) in [
@@ -39,7 +39,7 @@ impl Parser<'_> {
             (both_sensitive, "cannot specify both ASENSITIVE and INSENSITIVE"),
         ] {
             if both {
-                self.refuse_later(SyntaxError::new(message, SyntaxErrorCode::Other("42P11")));
+                self.defer_error(SyntaxError::new(message, SyntaxErrorCode::Other("42P11")));
             }
         }
         Ok(Statement::DeclareCursor(Box::new(DeclareCursor {

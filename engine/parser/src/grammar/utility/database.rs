@@ -7,7 +7,7 @@ impl Parser<'_> {
     /// Parses the rest of the statement after CREATE DATABASE.
     pub(crate) fn create_database(&mut self) -> Parse<Statement> {
         let name = self.identifier()?;
-        self.eat_unbound(K::With);
+        self.eat_plain_keyword(K::With);
         Ok(Statement::CreateDatabase(Box::new(CreateDatabase { name, options: self.database_options()? })))
     }
 
@@ -15,7 +15,7 @@ impl Parser<'_> {
     fn database_options(&mut self) -> Parse<Vec<DefinitionOption>> {
         let mut options = Vec::new();
         loop {
-            let at = self.at();
+            let at = self.next_token_position();
             let name = match self.keyword() {
                 Some(K::Connection) => {
                     self.advance();
@@ -49,14 +49,14 @@ impl Parser<'_> {
             DatabaseChange::RefreshCollationVersion
         } else if is_tablespace {
             self.advance();
-            let at = self.at();
+            let at = self.next_token_position();
             self.advance();
             let value = Some(OptionValue::Word(self.identifier()?));
             DatabaseChange::Options(vec![DefinitionOption { name: "tablespace".to_owned(), value, at }])
         } else if self.is(K::Set) || self.is(K::Reset) {
             self.set_or_reset()?.map_or(DatabaseChange::ResetAll, DatabaseChange::Set)
         } else {
-            self.eat_unbound(K::With);
+            self.eat_plain_keyword(K::With);
             DatabaseChange::Options(self.database_options()?)
         };
         Ok(Statement::AlterDatabase(Box::new(AlterDatabase { name, change })))

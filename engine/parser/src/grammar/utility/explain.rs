@@ -12,7 +12,7 @@ impl Parser<'_> {
         } else {
             self.plain_options(&[K::Analyze, K::Verbose])
         };
-        let at = self.at();
+        let at = self.next_token_position();
         let statement = self.explainable()?;
         let text = self.source_from(at);
         Ok(Statement::Explain(Box::new(Explain { options, statement, text })))
@@ -30,7 +30,7 @@ impl Parser<'_> {
     pub(crate) fn plain_options(&mut self, words: &[K]) -> Vec<DefinitionOption> {
         let mut options = Vec::new();
         for &word in words {
-            let at = self.at();
+            let at = self.next_token_position();
             if self.eat(word) || word == K::Analyze && self.eat(K::Analyse) {
                 options.push(DefinitionOption { name: word.word().to_owned(), value: None, at });
             }

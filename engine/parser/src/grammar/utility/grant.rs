@@ -15,7 +15,7 @@ impl Parser<'_> {
         if !privileges.is_empty() && self.eat(K::To) {
             let granted = self.granted_roles(privileges);
             let roles = self.roles()?;
-            let admin_option = self.eat_unbound(K::With);
+            let admin_option = self.eat_plain_keyword(K::With);
             if admin_option {
                 self.expect_all(&[K::Admin, K::Option])?;
             }
@@ -108,7 +108,7 @@ impl Parser<'_> {
         let objects = self.comma_list(|p| match kind {
             ObjectKind::Domain | ObjectKind::Type => Ok(ObjectReference::Name(p.object_name()?)),
             ObjectKind::Parameter => {
-                let at = p.at();
+                let at = p.next_token_position();
                 let parts = p.variable_name()?.split('.').map(str::to_owned).collect();
                 Ok(ObjectReference::Name(ObjectName { parts, at }))
             }
@@ -191,7 +191,7 @@ impl Parser<'_> {
     fn grantees(&mut self) -> Parse<(Vec<RoleName>, bool)> {
         self.expect(K::To)?;
         let roles = self.comma_list(Self::grantee)?;
-        let grant_option = self.eat_unbound(K::With);
+        let grant_option = self.eat_plain_keyword(K::With);
         if grant_option {
             self.expect_all(&[K::Grant, K::Option])?;
         }
@@ -218,7 +218,7 @@ impl Parser<'_> {
         self.expect_all(&[K::Default, K::Privileges])?;
         let (mut roles, mut schemas) = (Vec::new(), Vec::new());
         loop {
-            let at = self.at();
+            let at = self.next_token_position();
             let twice = if self.eat(K::In) {
                 self.expect(K::Schema)?;
                 !std::mem::replace(&mut schemas, self.comma_list(Self::identifier)?).is_empty()
@@ -231,7 +231,7 @@ impl Parser<'_> {
                 break;
             };
             if twice {
-                self.refuse_later(self.refuse("conflicting or redundant options", at));
+                self.defer_error(self.error_at("conflicting or redundant options", at));
             }
         }
         let grant = self.default_grant()?;
@@ -263,7 +263,7 @@ impl Parser<'_> {
     fn granted_roles(&mut self, privileges: Vec<Privilege>) -> Vec<String> {
         if privileges.iter().any(|privilege| !privilege.columns.is_empty()) {
             let message = "column names cannot be included in GRANT/REVOKE ROLE";
-            self.refuse_later(SyntaxError::new(message, SyntaxErrorCode::Other("0LP01")));
+            self.defer_error(SyntaxError::new(message, SyntaxErrorCode::Other("0LP01")));
         }
         privileges.into_iter().map(|privilege| privilege.name).collect()
     }

@@ -18,7 +18,7 @@ use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 impl Parser<'_> {
     /// Parses a utility statement, which is any statement other than a query, INSERT, UPDATE, DELETE or MERGE.
     pub(crate) fn utility(&mut self) -> Parse<Statement> {
-        let start = self.at();
+        let start = self.next_token_position();
         let mut statement = self.utility_statement()?;
         if let Statement::Other(other) = &mut statement {
             self.text_from(start).clone_into(&mut other.text);
@@ -39,7 +39,7 @@ impl Parser<'_> {
             K::Refresh => self.refresh(),
             K::Import => {
                 self.expect_all(&[K::Import, K::Foreign, K::Schema])?;
-                self.other("IMPORT FOREIGN SCHEMA")
+                self.skip_statement("IMPORT FOREIGN SCHEMA")
             }
 
             K::Grant => self.grant(),

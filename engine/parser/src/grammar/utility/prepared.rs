@@ -19,7 +19,7 @@ impl Parser<'_> {
             Vec::new()
         };
         self.expect(K::As)?;
-        let at = self.at();
+        let at = self.next_token_position();
         let statement = self.preparable()?;
         let text = self.source_from(at);
         Ok(Statement::Prepare(Box::new(Prepare { name, types, statement, text })))
@@ -52,7 +52,7 @@ impl Parser<'_> {
         self.expect(K::Do)?;
         let (mut body, mut language) = (None, None);
         loop {
-            let at = self.at();
+            let at = self.next_token_position();
             let twice = if self.eat(K::Language) {
                 language.replace(self.word_or_string()?).is_some()
             } else if self.kind() == TokenKind::String || body.is_none() && language.is_none() {
@@ -61,11 +61,11 @@ impl Parser<'_> {
                 break;
             };
             if twice {
-                self.refuse_later(self.refuse("conflicting or redundant options", at));
+                self.defer_error(self.error_at("conflicting or redundant options", at));
             }
         }
         if body.is_none() {
-            self.refuse_later(SyntaxError::new("no inline code specified", SyntaxErrorCode::Syntax));
+            self.defer_error(SyntaxError::new("no inline code specified", SyntaxErrorCode::Syntax));
         }
         Ok(Statement::Do(Box::new(Do { language, body: body.unwrap_or_default() })))
     }

@@ -10,7 +10,7 @@ impl Parser<'_> {
     /// Parses the rest of the statement after CREATE ROLE, USER, GROUP.
     pub(crate) fn create_role(&mut self, user: bool) -> Parse<Statement> {
         let name = self.role_name()?;
-        self.eat_unbound(K::With);
+        self.eat_plain_keyword(K::With);
         let mut options = Vec::new();
         while let Some(option) = self.new_role_option()? {
             options.push(option);
@@ -40,12 +40,12 @@ impl Parser<'_> {
 
     /// Parses an option common to CREATE ROLE and ALTER ROLE, if present (AlterOptRoleElem).
     fn role_option(&mut self) -> Parse<Option<RoleOption>> {
-        let at = self.at();
+        let at = self.next_token_position();
         if matches!(self.kind(), TokenKind::Identifier | TokenKind::QuotedIdentifier) {
             let word = self.identifier()?;
             return match role_flag(&word) {
                 Some(option) => Ok(Some(option)),
-                None => Err(self.refuse(format!("unrecognized role option \"{word}\""), at)),
+                None => Err(self.error_at(format!("unrecognized role option \"{word}\""), at)),
             };
         }
         if self.eat(K::Unencrypted) {
@@ -84,7 +84,7 @@ impl Parser<'_> {
     /// Parses ALTER ROLE or ALTER USER, starting at ROLE or USER.
     pub(crate) fn alter_role(&mut self) -> Parse<Statement> {
         if self.is_all(&[K::User, K::Mapping, K::For]) {
-            return self.other("ALTER USER MAPPING");
+            return self.skip_statement("ALTER USER MAPPING");
         }
         self.advance();
         if self.eat(K::All) {
@@ -105,7 +105,7 @@ impl Parser<'_> {
                 variable,
             })));
         }
-        self.eat_unbound(K::With);
+        self.eat_plain_keyword(K::With);
         let mut options = Vec::new();
         while let Some(option) = self.role_option()? {
             options.push(option);
@@ -124,7 +124,7 @@ impl Parser<'_> {
 
     /// Parses `name RENAME TO name`, of a role.
     fn rename_role(&mut self) -> Parse<Statement> {
-        let at = self.at();
+        let at = self.next_token_position();
         let name = self.role_name()?;
         self.expect_all(&[K::Rename, K::To])?;
         let new_name = self.role_name()?;

@@ -142,7 +142,7 @@ impl Parser<'_> {
                 ("timezone", self.time_zone()?)
             }
             K::Catalog => {
-                let at = self.at();
+                let at = self.next_token_position();
                 self.string()?;
                 return Err(self.unsupported("current database cannot be changed", at));
             }
@@ -194,20 +194,20 @@ impl Parser<'_> {
 
     /// Parses `INTERVAL '...' [HOUR [TO MINUTE]]`, `INTERVAL(p) '...'`.
     fn time_zone_interval(&mut self) -> Parse<SetValue> {
-        let start = self.at();
+        let start = self.next_token_position();
         self.expect(K::Interval)?;
         let integer = |number, at| Expr { kind: ExprKind::Literal(Literal::Integer(number)), at };
         let modifiers = if self.is_sign(Sign::LeftParen) {
             vec![self.parenthesised(|p| {
-                let at = p.at();
+                let at = p.next_token_position();
                 Ok(integer(p.integer()?, at))
             })?]
         } else {
             Vec::new()
         };
-        let at = self.at();
+        let at = self.next_token_position();
         let text = self.string()?;
-        let fields_at = self.at();
+        let fields_at = self.next_token_position();
         let name = ObjectName { parts: vec!["pg_catalog".to_owned(), "interval".to_owned()], at: start };
         let mut ty = Box::new(TypeName {
             name,
@@ -221,7 +221,7 @@ impl Parser<'_> {
             ty.interval = self.interval_fields()?;
         }
         if !matches!(ty.interval, None | Some(IntervalFields::Hour | IntervalFields::HourToMinute)) {
-            return Err(self.refuse("time zone interval must be HOUR or HOUR TO MINUTE", fields_at));
+            return Err(self.error_at("time zone interval must be HOUR or HOUR TO MINUTE", fields_at));
         }
         let arg = Box::new(Expr { kind: ExprKind::Literal(Literal::String(text)), at });
         Ok(SetValue::Interval(Box::new(Expr { kind: ExprKind::Cast { arg, ty }, at: start })))

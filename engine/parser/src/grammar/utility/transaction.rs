@@ -99,7 +99,7 @@ impl Parser<'_> {
             modes.read_only = Some(only);
         } else if self.eat(K::Deferrable) {
             modes.deferrable = Some(true);
-        } else if self.eat_unbound(K::Not) {
+        } else if self.eat_plain_keyword(K::Not) {
             self.expect(K::Deferrable)?;
             modes.deferrable = Some(false);
         } else {

@@ -49,9 +49,9 @@ impl Display for StorageName<'_> {
 }
 
 /// Renders `name = value` in ALTER TYPE or ALTER OPERATOR, writing NONE for a missing value.
-pub(crate) struct Changed<'a>(pub(crate) &'a DefinitionOption);
+pub(crate) struct AlteredOption<'a>(pub(crate) &'a DefinitionOption);
 
-impl Display for Changed<'_> {
+impl Display for AlteredOption<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         Label(&self.0.name).fmt(f)?;
         match &self.0.value {

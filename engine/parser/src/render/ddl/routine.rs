@@ -2,7 +2,7 @@
 
 use std::fmt::{Display, Formatter, Result};
 
-use super::options::{Changed, Definition, Options};
+use super::options::{AlteredOption, Definition, Options};
 use crate::ast::{
     AggregateParameters, AlterFunction, AlterOperator, CreateAggregate, CreateCast, CreateFunction,
     CreateOperator, FunctionBody, FunctionOption, FunctionParameter, FunctionResult, ParameterMode, TypeName,
@@ -134,7 +134,7 @@ impl Display for CreateOperator {
 
 impl Display for AlterOperator {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        write!(f, "ALTER OPERATOR {}{}", self.operator, Options(" SET ", &self.options, Changed))
+        write!(f, "ALTER OPERATOR {}{}", self.operator, Options(" SET ", &self.options, AlteredOption))
     }
 }
 

@@ -3,7 +3,7 @@
 use std::fmt::{Display, Formatter, Result};
 
 use super::object::Object;
-use super::options::{Changed, Definition, Options};
+use super::options::{AlteredOption, Definition, Options};
 use crate::ast::{
     AlterBaseType, AlterCompositeType, AlterDomain, AlterEnum, AlterExtension, AttributeChange,
     ColumnDeclaration, CreateCollation, CreateDomain, CreateExtension, CreateType, DomainChange, EnumChange,
@@ -43,7 +43,7 @@ impl Display for AlterEnum {
 
 impl Display for AlterBaseType {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        write!(f, "ALTER TYPE {}{}", self.name, Options(" SET ", &self.options, Changed))
+        write!(f, "ALTER TYPE {}{}", self.name, Options(" SET ", &self.options, AlteredOption))
     }
 }
 

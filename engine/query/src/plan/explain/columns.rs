@@ -79,7 +79,7 @@ impl<'p> Columns<'p> {
 }
 
 /// Whether the plan reads more than one relation.
-pub(super) fn has_several(plan: &Plan) -> bool {
+pub(super) fn reads_several_relations(plan: &Plan) -> bool {
     fn count(plan: &Plan) -> usize {
         match plan {
             Plan::One => 0,

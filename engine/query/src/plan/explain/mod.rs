@@ -8,9 +8,11 @@ use std::sync::Arc;
 use sextant_catalog::KeySource;
 pub use structured::{Field, Format, Value};
 
-use self::columns::{Columns, has_several};
+use self::columns::{Columns, reads_several_relations};
 use super::estimate::{Estimate, estimate, width};
-use super::{Access, Alternatives, Bounds, IndexAccess, InvertedAccess, Join, Plan, Scan, Seen, Watch};
+use super::{
+    Access, Bounds, IndexAccess, Instrumentation, InvertedAccess, Join, KeyValues, NodeStatistics, Plan, Scan,
+};
 use crate::bind::{JoinKind, SetOperation, SortKey};
 use crate::expr::Expr;
 use crate::expr::immutable::tree_of;
@@ -45,21 +47,21 @@ struct Operator {
     /// The planner's estimate and the estimated row width.
     expected: Option<(Estimate, f64)>,
     /// The statistics that EXPLAIN ANALYZE collected.
-    seen: Option<Arc<Seen>>,
+    seen: Option<Arc<NodeStatistics>>,
 }
 
 /// One plan tree in the output. A subquery's tree also has its number and the statistics of its result set.
 #[derive(Default)]
 struct Part {
-    subquery: Option<(usize, Option<Arc<Seen>>)>,
+    subquery: Option<(usize, Option<Arc<NodeStatistics>>)>,
     /// The plan nodes in pre-order.
     operators: Vec<Operator>,
 }
 
 /// The output of EXPLAIN while it is built, including run-time statistics if the plan was executed.
-pub struct Shown<'w> {
+pub struct ExplainOutput<'w> {
     parts: Vec<Part>,
-    watch: Option<&'w Watch>,
+    watch: Option<&'w Instrumentation>,
     /// Whether cost estimates are shown.
     costs: bool,
     /// The estimate for the next node to be added.
@@ -68,20 +70,20 @@ pub struct Shown<'w> {
     by_table: bool,
 }
 
-impl<'w> Shown<'w> {
-    pub fn new(watch: Option<&'w Watch>, costs: bool) -> Shown<'w> {
-        Shown { parts: vec![Part::default()], watch, costs, expected: None, by_table: false }
+impl<'w> ExplainOutput<'w> {
+    pub fn new(watch: Option<&'w Instrumentation>, costs: bool) -> ExplainOutput<'w> {
+        ExplainOutput { parts: vec![Part::default()], watch, costs, expected: None, by_table: false }
     }
 
     /// Adds the main plan of a query.
     pub fn plan(&mut self, plan: &Plan) {
-        self.by_table = has_several(plan);
+        self.by_table = reads_several_relations(plan);
         show(plan, 0, self);
     }
 
     /// Adds a ModifyTable node for `table`, with `below` as the plan that supplies its rows.
-    pub fn change(&mut self, verb: &str, table: &str, place: usize, below: &Plan) {
-        self.by_table = has_several(below);
+    pub fn modify_table(&mut self, verb: &str, table: &str, place: usize, below: &Plan) {
+        self.by_table = reads_several_relations(below);
         self.expect(below);
         let name = Name::new("ModifyTable").spelled(format!("{verb} on {table}"));
         self.operator(0, name.with("Operation", verb).with("Relation Name", table), place);
@@ -91,7 +93,7 @@ impl<'w> Shown<'w> {
     /// Adds the plan of an uncorrelated subquery, which runs before the main plan.
     pub fn subquery(&mut self, n: usize, place: usize, plan: &Plan) {
         let seen = self.watch.map(|watch| watch.of(place));
-        self.by_table = has_several(plan);
+        self.by_table = reads_several_relations(plan);
         self.parts.push(Part { subquery: Some((n, seen)), operators: Vec::new() });
         show(plan, 1, self);
     }
@@ -175,7 +177,7 @@ impl Operator {
         lines.extend(memory.map(|memory| format!("{lead}{indent}{memory}")));
         for (name, value) in &self.details {
             let value = match value {
-                Value::Text(text) | Value::Bare(text) => text.clone(),
+                Value::Text(text) | Value::Unquoted(text) => text.clone(),
                 Value::Texts(texts) => texts.join(", "),
                 Value::Group(_) | Value::Groups(..) => continue,
             };
@@ -191,14 +193,15 @@ impl Operator {
             self.name.fields.iter().cloned().partition(comes_first);
         let related = relationship.map(|related| ("Parent Relationship", Value::Text(related.to_owned())));
         fields.extend(related);
-        fields
-            .extend(["Parallel Aware", "Async Capable"].map(|name| (name, Value::Bare("false".to_owned()))));
+        fields.extend(
+            ["Parallel Aware", "Async Capable"].map(|name| (name, Value::Unquoted("false".to_owned()))),
+        );
         fields.extend(others);
         if let Some((Estimate { rows, startup, total }, width)) = self.expected {
-            fields.push(("Startup Cost", Value::Bare(format!("{startup:.2}"))));
-            fields.push(("Total Cost", Value::Bare(format!("{total:.2}"))));
-            fields.push(("Plan Rows", Value::Bare(format!("{rows:.0}"))));
-            fields.push(("Plan Width", Value::Bare(format!("{width:.0}"))));
+            fields.push(("Startup Cost", Value::Unquoted(format!("{startup:.2}"))));
+            fields.push(("Total Cost", Value::Unquoted(format!("{total:.2}"))));
+            fields.push(("Plan Rows", Value::Unquoted(format!("{rows:.0}"))));
+            fields.push(("Plan Width", Value::Unquoted(format!("{width:.0}"))));
         }
         fields.extend(self.seen.iter().flat_map(|seen| seen.fields()));
         fields.extend(self.details.iter().cloned());
@@ -258,18 +261,24 @@ fn add_plans(fields: &mut Vec<Field>, plans: Vec<Vec<Field>>) {
 }
 
 /// Adds the nodes of an inverted (GIN) index scan.
-fn explain_inverted(scan: &Scan, access: &InvertedAccess, place: usize, depth: usize, shown: &mut Shown<'_>) {
+fn explain_inverted(
+    scan: &Scan,
+    access: &InvertedAccess,
+    place: usize,
+    depth: usize,
+    shown: &mut ExplainOutput<'_>,
+) {
     let names = |n: usize| scan.table.columns[n].name.clone();
     let alias = if scan.alias == scan.table.name { String::new() } else { format!(" {}", scan.alias) };
     let name = Name::new("Bitmap Heap Scan").with("Relation Name", &scan.table.name);
     let text = format!("Bitmap Heap Scan on {}{alias}", scan.table.name);
     shown.operator(depth, name.with("Alias", &scan.alias).spelled(text), place);
-    let asked = Expr::and(access.asked.iter().map(|(condition, _)| condition.clone()).collect());
+    let asked = Expr::and(access.conditions.iter().map(|(condition, _)| condition.clone()).collect());
     let asked = asked.map_or_else(String::new, |asked| asked.show(&names));
     shown.detail("Recheck Cond", Value::Text(asked.clone()));
     let mut others = Vec::new();
     scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut others));
-    others.retain(|filter| access.asked.iter().all(|(condition, _)| condition != filter));
+    others.retain(|filter| access.conditions.iter().all(|(condition, _)| condition != filter));
     if let Some(others) = Expr::and(others) {
         shown.detail("Filter", Value::Text(others.show(&names)));
     }
@@ -280,7 +289,7 @@ fn explain_inverted(scan: &Scan, access: &InvertedAccess, place: usize, depth: u
 }
 
 /// Adds the node of a table scan.
-fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut Shown<'_>) {
+fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut ExplainOutput<'_>) {
     if let Access::Inverted(access) = &scan.access {
         return explain_inverted(scan, access, place, depth, shown);
     }
@@ -303,11 +312,11 @@ fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut Shown<'_>) 
             shown.detail("Index Cond", Value::Text(format!("({condition})")));
         }
     }
-    if let Access::Few(_, otherwise) = &scan.access {
+    if let Access::Adaptive(_, otherwise) = &scan.access {
         shown.detail("Fallback", Value::Text(self::way(otherwise)));
     }
     // A filter that the index enforces is not shown, because it is rechecked only for concurrently updated rows.
-    if let Some(filter) = scan.filter.as_ref().filter(|_| !scan.answered) {
+    if let Some(filter) = scan.filter.as_ref().filter(|_| !scan.index_enforces_filter) {
         shown.detail("Filter", Value::Text(filter.show(&names)));
     }
 }
@@ -315,7 +324,7 @@ fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut Shown<'_>) 
 fn way(access: &Access) -> String {
     match access {
         Access::Table | Access::Inverted(_) => "Seq Scan".to_owned(),
-        Access::Index(access) | Access::Few(access, _) => {
+        Access::Index(access) | Access::Adaptive(access, _) => {
             let direction = if access.backward { " Backward" } else { "" };
             format!("Index Scan{direction} using {}", access.index.name)
         }
@@ -330,15 +339,15 @@ fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
     let mut parts: Vec<String> = Vec::new();
     for (n, alternatives) in access.fixed.iter().enumerate() {
         parts.push(match alternatives {
-            Alternatives::Values(values) => {
+            KeyValues::Values(values) => {
                 let values: Vec<String> = values.iter().map(|v| v.show(names)).collect();
                 match &values[..] {
                     [one] => format!("{} = {one}", column(n)),
                     many => format!("{} IN ({})", column(n), many.join(", ")),
                 }
             }
-            Alternatives::Elements(array) => format!("{} = ANY ({})", column(n), array.show(names)),
-            Alternatives::Subquery(subquery) => format!("{} IN (SubPlan {subquery})", column(n)),
+            KeyValues::Elements(array) => format!("{} = ANY ({})", column(n), array.show(names)),
+            KeyValues::Subquery(subquery) => format!("{} IN (SubPlan {subquery})", column(n)),
         });
     }
     let behind = |bounds: &Bounds| {
@@ -365,8 +374,8 @@ fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
     parts.join(" AND ")
 }
 
-fn show(plan: &Plan, depth: usize, shown: &mut Shown<'_>) {
-    let place = plan.place();
+fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
+    let place = plan.node_id();
     shown.expect(plan);
     match plan {
         Plan::One => shown.operator(depth, Name::new("Result"), place),
@@ -419,7 +428,7 @@ fn show(plan: &Plan, depth: usize, shown: &mut Shown<'_>) {
             show(left, depth + 1, shown);
             show(right, depth + 1, shown);
         }
-        Plan::Common(query, _) => {
+        Plan::CteScan(query, _) => {
             let name = Name::new("CTE Scan").with("CTE Name", &query.name);
             shown.operator(depth, name.spelled(format!("CTE Scan on {}", query.name)), place);
             show(query.plan(), depth + 1, shown);
@@ -429,7 +438,7 @@ fn show(plan: &Plan, depth: usize, shown: &mut Shown<'_>) {
             show(base, depth + 1, shown);
             show(step, depth + 1, shown);
         }
-        Plan::Working(_) => shown.operator(depth, Name::new("WorkTable Scan"), place),
+        Plan::WorkTableScan(_) => shown.operator(depth, Name::new("WorkTable Scan"), place),
         Plan::Aggregate(input, aggregation) => {
             let keys = &aggregation.keys;
             let name = Name::new("Aggregate");
@@ -493,7 +502,7 @@ fn show(plan: &Plan, depth: usize, shown: &mut Shown<'_>) {
 }
 
 /// Adds the plans of the correlated subqueries in `exprs`.
-fn show_subplans(exprs: &[Expr], depth: usize, shown: &mut Shown<'_>) {
+fn show_subplans(exprs: &[Expr], depth: usize, shown: &mut ExplainOutput<'_>) {
     let mut found = Vec::new();
     for expr in exprs {
         expr.any(&mut |part| {
@@ -518,7 +527,13 @@ fn hashed(name: Name) -> Name {
     name.spelled(text).with("Strategy", "Hashed").with("Partial Mode", "Simple")
 }
 
-fn show_join((left, right): (&Plan, &Plan), join: &Join, place: usize, depth: usize, shown: &mut Shown<'_>) {
+fn show_join(
+    (left, right): (&Plan, &Plan),
+    join: &Join,
+    place: usize,
+    depth: usize,
+    shown: &mut ExplainOutput<'_>,
+) {
     let is_hashed = !join.keys.is_empty();
     let (kind, how) = if is_hashed { ("Hash Join", "Hash") } else { ("Nested Loop", "Nested Loop") };
     let (of, text) = match join.kind {

@@ -10,7 +10,7 @@ pub type Field = (&'static str, Value);
 pub enum Value {
     Text(String),
     /// A number or boolean, which is printed without quotes.
-    Bare(String),
+    Unquoted(String),
     Texts(Vec<String>),
     Group(Vec<Field>),
     /// A list of groups, with the XML element name of each group.
@@ -81,7 +81,7 @@ fn json_group(fields: &[Field], depth: usize, out: &mut String) {
 fn json_value(value: &Value, depth: usize, out: &mut String) {
     match value {
         Value::Text(text) => out.push_str(&quoted(text)),
-        Value::Bare(text) => out.push_str(text),
+        Value::Unquoted(text) => out.push_str(text),
         Value::Texts(texts) => {
             let texts: Vec<String> = texts.iter().map(|text| quoted(text)).collect();
             _ = write!(out, "[{}]", texts.join(", "));
@@ -111,7 +111,7 @@ fn yaml_group(fields: &[Field], depth: usize, is_element: bool, out: &mut String
         let below = depth + 1 + usize::from(is_element);
         match value {
             Value::Text(text) => _ = writeln!(out, "{}", quoted(text)),
-            Value::Bare(text) => _ = writeln!(out, "{text}"),
+            Value::Unquoted(text) => _ = writeln!(out, "{text}"),
             Value::Texts(texts) => {
                 out.push('\n');
                 texts.iter().for_each(|text| _ = writeln!(out, "{}- {}", indent(below), quoted(text)));
@@ -138,7 +138,7 @@ fn xml_group(fields: &[Field], depth: usize, out: &mut String) {
         let tag = name.replace(' ', "-");
         match value {
             Value::Text(text) => _ = writeln!(out, "{lead}<{tag}>{}</{tag}>", escaped(text)),
-            Value::Bare(text) => _ = writeln!(out, "{lead}<{tag}>{text}</{tag}>"),
+            Value::Unquoted(text) => _ = writeln!(out, "{lead}<{tag}>{text}</{tag}>"),
             Value::Texts(texts) => {
                 _ = writeln!(out, "{lead}<{tag}>");
                 texts.iter().for_each(|text| _ = writeln!(out, "{lead}  <Item>{}</Item>", escaped(text)));

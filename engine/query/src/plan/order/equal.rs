@@ -16,12 +16,12 @@ pub(super) struct Column {
 
 /// The equivalence classes of a join group. All columns of a class are compared as one type.
 #[derive(Debug, Default)]
-pub(super) struct Classes {
+pub(super) struct EquivalenceClasses {
     classes: Vec<Vec<Column>>,
     types: Vec<SqlType>,
 }
 
-impl Classes {
+impl EquivalenceClasses {
     /// Adds an equality between columns of two relations. Returns false, and adds nothing, for any other condition or a
     /// conflicting comparison type.
     pub(super) fn take(&mut self, condition: &Expr, leaf_of: &dyn Fn(usize) -> usize) -> bool {
@@ -126,8 +126,8 @@ mod tests {
     }
 
     /// Builds the classes for relations of ten columns each.
-    fn classes(conditions: &[Expr]) -> (Classes, Vec<bool>) {
-        let mut classes = Classes::default();
+    fn classes(conditions: &[Expr]) -> (EquivalenceClasses, Vec<bool>) {
+        let mut classes = EquivalenceClasses::default();
         let taken = conditions.iter().map(|on| classes.take(on, &|place| place / 10)).collect();
         (classes, taken)
     }

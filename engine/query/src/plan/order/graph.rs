@@ -10,7 +10,7 @@ pub(super) struct Leaf {
     pub(super) rows: f64,
     pub(super) cost: f64,
     /// The total row count, if the relation is a table.
-    pub(super) of: Option<f64>,
+    pub(super) table_rows: Option<f64>,
     /// The relation's unique keys, each as the equivalence classes of its columns.
     pub(super) unique: Vec<Vec<usize>>,
     /// The indexes through which other relations can look up this one's rows.
@@ -57,7 +57,7 @@ pub(super) fn members(set: Set) -> impl Iterator<Item = usize> {
 
 impl Graph {
     /// Whether an equality connects the sets `a` and `b`.
-    pub(super) fn is_equal(&self, a: Set, b: Set) -> bool {
+    pub(super) fn has_equality(&self, a: Set, b: Set) -> bool {
         let has = |class: &Class, set: Set| class.members.iter().any(|(leaf, _)| set & 1 << leaf != 0);
         self.classes.iter().any(|class| has(class, a) && has(class, b))
             || self.edges.iter().any(|edge| match edge.sides {
@@ -67,8 +67,8 @@ impl Graph {
     }
 
     /// Whether any join condition connects the sets `a` and `b`.
-    pub(super) fn is_tied(&self, a: Set, b: Set) -> bool {
-        self.is_equal(a, b) || self.edges.iter().any(|edge| edge.on & a != 0 && edge.on & b != 0)
+    pub(super) fn is_connected(&self, a: Set, b: Set) -> bool {
+        self.has_equality(a, b) || self.edges.iter().any(|edge| edge.on & a != 0 && edge.on & b != 0)
     }
 
     /// Estimates the rows of the set `rest`, which has `rows` rows, joined with the relation `leaf`.
@@ -76,7 +76,7 @@ impl Graph {
         let one = &self.leaves[leaf];
         // A unique key matches at most one row, however its columns are correlated.
         let key = self.key(rest, leaf);
-        let mut share = key.and(one.of).map_or(1.0, |all| 1.0 / all.max(1.0));
+        let mut share = key.and(one.table_rows).map_or(1.0, |all| 1.0 / all.max(1.0));
         let is_in_key = |class: usize| key.is_some_and(|key| key.contains(&class));
         for (_, class) in self.classes.iter().enumerate().filter(|(n, _)| !is_in_key(*n)) {
             let values = |(_, values): &(usize, f64)| *values;
@@ -126,7 +126,7 @@ impl Graph {
     pub(super) fn last(&self, set: Set) -> usize {
         let rest = |leaf: usize| set & !(1 << leaf);
         let by_key = members(set).find(|leaf| self.key(rest(*leaf), *leaf).is_some());
-        let tied = || members(set).filter(|leaf| self.is_tied(rest(*leaf), 1 << leaf)).last();
+        let tied = || members(set).filter(|leaf| self.is_connected(rest(*leaf), 1 << leaf)).last();
         by_key.or_else(tied).or_else(|| members(set).last()).unwrap_or(0)
     }
 }

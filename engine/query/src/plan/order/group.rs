@@ -13,7 +13,7 @@ const DEPTH_MAX: usize = 4;
 
 /// A flattened tree of inner joins: its relations and all of their conditions.
 #[derive(Default)]
-pub(super) struct Group {
+pub(super) struct JoinGroup {
     /// The relations, each with the position of its first column.
     pub(super) leaves: Vec<(usize, Rel)>,
     pub(super) width: usize,
@@ -21,15 +21,15 @@ pub(super) struct Group {
     pub(super) conditions: Vec<Expr>,
 }
 
-impl Group {
+impl JoinGroup {
     /// Flattens an inner join. Also returns the join's output columns as expressions over the group's columns.
-    pub(super) fn of(left: Rel, right: Rel, on: Option<Expr>) -> (Group, Vec<Expr>) {
-        let mut group = Group::default();
+    pub(super) fn of(left: Rel, right: Rel, on: Option<Expr>) -> (JoinGroup, Vec<Expr>) {
+        let mut group = JoinGroup::default();
         let has_room = count(&left) + count(&right) <= RELATIONS_MAX;
         let mut side = |rel| if has_room { group.collect(rel, 0) } else { group.leaf(rel) };
         let mut columns = side(left);
         columns.extend(side(right));
-        group.ask(on, &columns);
+        group.add_condition(on, &columns);
         (group, columns)
     }
 
@@ -41,18 +41,18 @@ impl Group {
             Rel::Join { kind: JoinKind::Inner, left, right, on } => {
                 let mut columns = self.collect(*left, computed);
                 columns.extend(self.collect(*right, computed));
-                self.ask(on, &columns);
+                self.add_condition(on, &columns);
                 columns
             }
-            Rel::Filter(input, condition) if is_movable_condition(&condition) && is_open(&input) => {
+            Rel::Filter(input, condition) if is_movable_condition(&condition) && can_flatten(&input) => {
                 let columns = self.collect(*input, computed);
-                self.ask(Some(condition), &columns);
+                self.add_condition(Some(condition), &columns);
                 columns
             }
             Rel::Project(input, mut exprs)
-                if is_open(&input)
+                if can_flatten(&input)
                     && (exprs.iter().all(is_simple)
-                        || (computed < COMPUTED_MAX && exprs.iter().all(is_moved))) =>
+                        || (computed < COMPUTED_MAX && exprs.iter().all(can_inline))) =>
             {
                 let computed = computed + usize::from(!exprs.iter().all(is_simple));
                 let columns = self.collect(*input, computed);
@@ -70,7 +70,7 @@ impl Group {
         (first..self.width).map(Expr::Column).collect()
     }
 
-    fn ask(&mut self, condition: Option<Expr>, columns: &[Expr]) {
+    fn add_condition(&mut self, condition: Option<Expr>, columns: &[Expr]) {
         if let Some(mut condition) = condition {
             condition.substitute(columns);
             condition.conjuncts(&mut self.conditions);
@@ -88,12 +88,12 @@ fn count(rel: &Rel) -> usize {
 }
 
 /// Whether `rel` can be flattened into the group.
-fn is_open(rel: &Rel) -> bool {
+fn can_flatten(rel: &Rel) -> bool {
     match rel {
         Rel::Table { locking, .. } => locking.is_none(),
         Rel::Join { kind, .. } => *kind == JoinKind::Inner,
-        Rel::Filter(input, condition) => is_movable_condition(condition) && is_open(input),
-        Rel::Project(input, exprs) => exprs.iter().all(is_moved) && is_open(input),
+        Rel::Filter(input, condition) => is_movable_condition(condition) && can_flatten(input),
+        Rel::Project(input, exprs) => exprs.iter().all(can_inline) && can_flatten(input),
         _ => false,
     }
 }
@@ -104,6 +104,6 @@ fn is_movable_condition(condition: &Expr) -> bool {
 }
 
 /// Whether an expression can be inlined, and thus evaluated elsewhere and more than once.
-fn is_moved(expr: &Expr) -> bool {
+fn can_inline(expr: &Expr) -> bool {
     !expr.is_volatile() && !expr.has_subplan() && expr.depth() <= DEPTH_MAX
 }

@@ -17,13 +17,13 @@ use std::sync::Arc;
 
 use sextant_values::Datum;
 
-use self::equal::{Classes, Column};
+use self::equal::{Column, EquivalenceClasses};
 use self::graph::{Edge, Graph, Leaf, Lookup, Set};
-use self::group::Group;
+use self::group::JoinGroup;
 use self::search::{Tree, as_written, search};
 use super::estimate::{self, estimate};
-use super::moved::{Moved, kept, with_columns};
-use super::selectivity::Known;
+use super::moved::{RemappedPlan, narrowed_columns, with_columns};
+use super::selectivity::TableColumn;
 use super::{Join, Plan, Request, filtered, join, lookup, selectivity};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
@@ -51,8 +51,8 @@ struct Part {
     leaf: Option<usize>,
 }
 
-pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Request) -> Moved {
-    let (group, outputs) = Group::of(left, right, on);
+pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Request) -> RemappedPlan {
+    let (group, outputs) = JoinGroup::of(left, right, on);
     let mut conditions = group.conditions;
     for mut filter in std::mem::take(&mut request.filters) {
         filter.substitute(&outputs);
@@ -65,7 +65,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     let outputs: Vec<Option<Expr>> =
         outputs.into_iter().enumerate().map(|(n, expr)| request.needs(n).then_some(expr)).collect();
 
-    let mut classes = Classes::default();
+    let mut classes = EquivalenceClasses::default();
     let leaf_of = |column: usize| group.leaves.partition_point(|(first, _)| *first <= column) - 1;
     let set_of = |expr: &Expr| {
         let mut columns = Vec::new();
@@ -104,7 +104,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
         filters.iter_mut().for_each(|filter| filter.shift_columns(&|n| n - first));
         let needed = needed[first..first + width].to_vec();
         let request = Request { filters: filters.clone(), needed: Some(needed.clone()), order: Vec::new() };
-        let Moved { plan, width, columns } = super::build_moved(rel.clone(), request);
+        let RemappedPlan { plan, width, columns } = super::build_remapped(rel.clone(), request);
         Planned { rel, first, filters, needed, plan, width, columns }
     });
     let leaves: Vec<Planned> = leaves.collect();
@@ -124,7 +124,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     };
     let plan = filtered(part.plan, above.into_iter().map(moved).collect());
     let columns = outputs.into_iter().map(|output| output.map_or(Expr::Const(Datum::Null), moved)).collect();
-    Moved { plan, width: part.columns.len(), columns: Some(columns) }
+    RemappedPlan { plan, width: part.columns.len(), columns: Some(columns) }
 }
 
 /// Returns the conjuncts common to all branches of an OR. For example, `a = b AND c OR a = b AND d` implies `a = b`.
@@ -167,7 +167,7 @@ fn alternatives(condition: &Expr, set_of: &dyn Fn(&Expr) -> Set) -> Vec<Expr> {
 }
 
 /// Builds the join graph with its row count and selectivity estimates.
-fn graph(leaves: &[Planned], classes: &Classes, several: &[(Set, Expr)]) -> Graph {
+fn graph(leaves: &[Planned], classes: &EquivalenceClasses, several: &[(Set, Expr)]) -> Graph {
     let known = |column: usize| {
         let leaf = &leaves[leaves.partition_point(|leaf| leaf.first <= column) - 1];
         let own = column - leaf.first;
@@ -183,7 +183,7 @@ fn graph(leaves: &[Planned], classes: &Classes, several: &[(Set, Expr)]) -> Grap
         let leaf = |column| leaves.partition_point(|leaf| leaf.first <= column) - 1;
         columns.into_iter().fold(0, |set: Set, column| set | 1 << leaf(column))
     };
-    let share = |condition: &Expr| selectivity::of_all(std::slice::from_ref(condition), &known);
+    let share = |condition: &Expr| selectivity::combined_selectivity(std::slice::from_ref(condition), &known);
     let edge = |(on, condition): &(Set, Expr)| {
         let sides = match condition {
             Expr::Compare(Comparison::Eq, _, pair) => {
@@ -197,15 +197,15 @@ fn graph(leaves: &[Planned], classes: &Classes, several: &[(Set, Expr)]) -> Grap
             shared(condition).iter().chain(&alternatives(condition, &set)).map(share).product::<f64>();
         Edge { on: *on, share: (share(condition) / before).min(1.0), sides }
     };
-    let distinct = |column: &Column| known(column.place).map_or(200.0, Known::distinct);
+    let distinct = |column: &Column| known(column.place).map_or(200.0, TableColumn::distinct);
     let class = |columns: &Vec<Column>| graph::Class {
         members: columns.iter().map(|column| (column.leaf, distinct(column))).collect(),
     };
     let leaf = |(n, planned): (usize, &Planned)| {
         let known = estimate(&planned.plan);
         let of = table_of(&planned.rel).map(estimate::rows_of);
-        let (unique, lookups) = ways(n, planned, classes, &distinct);
-        Leaf { rows: known.rows, cost: known.total, of, unique, lookups }
+        let (unique, lookups) = keys_and_lookups(n, planned, classes, &distinct);
+        Leaf { rows: known.rows, cost: known.total, table_rows: of, unique, lookups }
     };
     Graph {
         leaves: leaves.iter().enumerate().map(leaf).collect(),
@@ -216,17 +216,17 @@ fn graph(leaves: &[Planned], classes: &Classes, several: &[(Set, Expr)]) -> Grap
 
 pub(super) fn table_of(rel: &Rel) -> Option<&sextant_catalog::TableInfo> {
     match rel {
-        Rel::Secured(rows, _) => table_of(rows),
+        Rel::SecurityBarrier(rows, _) => table_of(rows),
         Rel::Table { table, locking: None, .. } => Some(table),
         _ => None,
     }
 }
 
 /// Returns a table's unique keys that are equated with other relations' columns, and the index lookups that those columns allow.
-fn ways(
+fn keys_and_lookups(
     leaf: usize,
     planned: &Planned,
-    classes: &Classes,
+    classes: &EquivalenceClasses,
     distinct: &dyn Fn(&Column) -> f64,
 ) -> (Vec<Vec<usize>>, Vec<Lookup>) {
     let (mut unique, mut lookups) = (Vec::new(), Vec::new());
@@ -275,7 +275,7 @@ fn ways(
 /// The state for building the plan of a chosen join tree.
 struct Assembly {
     leaves: Vec<Option<Planned>>,
-    classes: Classes,
+    classes: EquivalenceClasses,
     several: Vec<(Set, Expr)>,
     /// The position of each group column in the rows of the parts being joined.
     places: Vec<usize>,
@@ -336,7 +336,7 @@ impl Assembly {
         let first = planned.first;
         let (plan, columns) = match planned.columns.take() {
             // This must produce the same columns as `lookup`.
-            None => match kept(&planned.needed) {
+            None => match narrowed_columns(&planned.needed) {
                 Some(kept) => (with_columns(plan, &kept), kept),
                 None => (plan, (0..planned.width).collect()),
             },

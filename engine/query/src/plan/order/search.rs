@@ -3,11 +3,11 @@
 
 use std::collections::HashMap;
 
-use super::super::estimate::{BUILD, COMPARE, EMIT, LOOKUP, PROBE, few};
+use super::super::estimate::{BUILD, COMPARE, EMIT, LOOKUP, PROBE, max_lookup_rows};
 use super::graph::{Graph, Set, members};
 
 /// The maximum number of relations for an exhaustive search.
-const ALL_WAYS: usize = 10;
+const EXHAUSTIVE_MAX: usize = 10;
 
 /// A join tree. In each join, rows of the first side probe or look up the second side.
 #[derive(Debug, Clone, PartialEq)]
@@ -39,7 +39,7 @@ pub(super) fn search(graph: &Graph) -> Tree {
         search.best.insert(1 << n, Best { rows: leaf.rows, cost: leaf.cost, sides: (0, 0) });
     }
     let all = Set::MAX >> (Set::BITS as usize - count);
-    if count <= ALL_WAYS {
+    if count <= EXHAUSTIVE_MAX {
         search.all_ways(all)
     } else {
         search.greedy(count)
@@ -53,7 +53,7 @@ pub(super) fn as_written(graph: &Graph) -> Tree {
     let mut rest: Vec<usize> = (1..graph.leaves.len()).collect();
     let (mut tree, mut set): (Tree, Set) = (Tree::Leaf(0), 1);
     while !rest.is_empty() {
-        let tied = rest.iter().position(|leaf| graph.is_tied(set, 1 << leaf));
+        let tied = rest.iter().position(|leaf| graph.is_connected(set, 1 << leaf));
         let next = rest.remove(tied.unwrap_or(0));
         set |= 1 << next;
         tree = Tree::Join(Box::new(tree), Box::new(Tree::Leaf(next)));
@@ -94,7 +94,7 @@ impl Search<'_> {
         while left > 0 {
             let right = set & !left;
             if let (Some(a), Some(b)) = (self.best.get(&left).copied(), self.best.get(&right).copied())
-                && self.graph.is_tied(left, right)
+                && self.graph.is_connected(left, right)
             {
                 let rows = self.rows(set);
                 let cost = self.cost((left, a), (right, b), rows);
@@ -113,7 +113,7 @@ impl Search<'_> {
         for leaf in members(all) {
             let (mut part, mut apart) = (1 << leaf, Vec::new());
             for other in parts {
-                if self.graph.is_tied(part, other) { part |= other } else { apart.push(other) }
+                if self.graph.is_connected(part, other) { part |= other } else { apart.push(other) }
             }
             apart.push(part);
             parts = apart;
@@ -142,7 +142,7 @@ impl Search<'_> {
             let mut found: Option<(bool, f64, usize, usize)> = None;
             for a in 0..parts.len() {
                 for b in a + 1..parts.len() {
-                    let is_apart = !self.graph.is_tied(parts[a], parts[b]);
+                    let is_apart = !self.graph.is_connected(parts[a], parts[b]);
                     if is_apart && found.is_some_and(|(is_apart, ..)| !is_apart) {
                         continue;
                     }
@@ -167,13 +167,13 @@ impl Search<'_> {
             let leaf = &self.graph.leaves[right.trailing_zeros() as usize];
             let lookup = leaf.lookups.iter().filter(|lookup| lookup.from & !left == 0);
             let share = lookup.map(|lookup| lookup.share).reduce(f64::min);
-            if let (Some(share), Some(all)) = (share, leaf.of)
-                && a.rows <= few(all)
+            if let (Some(share), Some(all)) = (share, leaf.table_rows)
+                && a.rows <= max_lookup_rows(all)
             {
                 return a.cost + a.rows * LOOKUP * (1.0 + share * all) + out;
             }
         }
-        let met = match self.graph.is_equal(left, right) {
+        let met = match self.graph.has_equality(left, right) {
             true => a.rows * PROBE,
             false => a.rows * b.rows * COMPARE,
         };
@@ -196,7 +196,7 @@ mod tests {
     use super::*;
 
     fn leaf(rows: f64, of: f64) -> Leaf {
-        Leaf { rows, cost: of * 0.02, of: Some(of), unique: Vec::new(), lookups: Vec::new() }
+        Leaf { rows, cost: of * 0.02, table_rows: Some(of), unique: Vec::new(), lookups: Vec::new() }
     }
 
     /// Builds a graph in which relation `n` joins relation `n + 1`.

@@ -37,23 +37,23 @@ pub(crate) async fn create_concurrently(
 
     let mut txn = begin(db);
     let mut ddl = Ddl { source, ..Ddl::new(db, ctx, &mut txn, notices) };
-    let Some(new) = ddl.index_to_make(&table, create)? else { return Ok(()) };
+    let Some(new) = ddl.index_definition(&table, create)? else { return Ok(()) };
     let index = db.catalog.declare_index(&mut txn, &table, new).await?;
     txn.commit().await?;
     // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
     guard.wait_for_table(table.oid, TableLock::Share).await?;
 
-    complete(db, table.oid, index, lock_timeout).await
+    complete_concurrent_build(db, table.oid, index, lock_timeout).await
 }
 
 /// Adds the existing rows to an index that all writers already maintain, and then marks it valid for readers.
-pub(crate) async fn complete(
+pub(crate) async fn complete_concurrent_build(
     db: &Arc<OpenDatabase>,
     table: u32,
     index: u32,
     lock_timeout: Option<Duration>,
 ) -> SqlResult<()> {
-    let Some((table, index)) = current(db, table, index) else { return Ok(()) };
+    let Some((table, index)) = current_table_and_index(db, table, index) else { return Ok(()) };
     let mut txn = begin(db);
     txn.set_lock_timeout(lock_timeout);
     if let Err(error) = db.catalog.complete_index(&mut txn, &table, &index).await {
@@ -91,11 +91,11 @@ pub(crate) async fn drop_concurrently(
     let mut ddl = Ddl::new(db, ctx, &mut guard, notices);
     let Some((table, index)) = ddl.index_to_drop(name, drop.if_exists).await? else { return Ok(()) };
     guard.end_statement();
-    drop_beside(db, &mut guard, &table, &index).await
+    drop_index_concurrently(db, &mut guard, &table, &index).await
 }
 
 /// Drops an index concurrently. `guard` must hold a table lock that blocks other DDL.
-pub(crate) async fn drop_beside(
+pub(crate) async fn drop_index_concurrently(
     db: &Arc<OpenDatabase>,
     guard: &mut Transaction,
     table: &TableInfo,
@@ -108,13 +108,13 @@ pub(crate) async fn drop_beside(
     // The index has no readers left. Move its predicate locks to the table while writers still report conflicts on it.
     db.txns.index_goes(index.oid, table.oid);
 
-    let Some((table, index)) = current(db, table.oid, index.oid) else { return Ok(()) };
+    let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else { return Ok(()) };
     let mut txn = begin(db);
     db.catalog.give_up_index(&mut txn, &table, &index).await?;
     txn.commit().await?;
     guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
 
-    let Some((table, index)) = current(db, table.oid, index.oid) else { return Ok(()) };
+    let Some((table, index)) = current_table_and_index(db, table.oid, index.oid) else { return Ok(()) };
     let mut txn = begin(db);
     db.catalog.drop_index(&mut txn, &table, &index).await?;
     txn.commit().await?;
@@ -128,7 +128,11 @@ pub(crate) fn begin(db: &OpenDatabase) -> Transaction {
 }
 
 /// Returns the latest committed definitions of a table and its index.
-pub(crate) fn current(db: &OpenDatabase, table: u32, index: u32) -> Option<(Arc<TableInfo>, Arc<IndexInfo>)> {
+pub(crate) fn current_table_and_index(
+    db: &OpenDatabase,
+    table: u32,
+    index: u32,
+) -> Option<(Arc<TableInfo>, Arc<IndexInfo>)> {
     let view = db.catalog.view(None);
     let table = view.table(table)?;
     let index = table.indexes.iter().find(|other| other.oid == index)?;

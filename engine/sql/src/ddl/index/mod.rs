@@ -7,22 +7,22 @@ pub(crate) mod reindex_concurrently;
 
 use std::sync::Arc;
 
-use operator_class::{class_like, inverted_class, refuse_class};
+use operator_class::{check_operator_class, explicit_class_name, inverted_class};
 use sextant_catalog::{
-    AccessMethod, ConstraintTiming, Exclusion, Formula, IndexColumn, IndexInfo, KeySource, NewIndex,
+    AccessMethod, ConstraintTiming, Exclusion, IndexColumn, IndexExpr, IndexInfo, KeySource, NewIndex,
     Partitioning, TableInfo, stored_expr,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::ExprKind;
-use sextant_query::bind::figured_name;
+use sextant_query::bind::implied_column_name;
 use sextant_tables::txn::TableLock;
 use sextant_values::key::KeyOrder;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::Ddl;
-use super::collation::{by_oid, of_class};
+use super::collation::{collation_name_from_oid, operator_class_collation};
 use super::table::create::{no_key_column, refuse_tablespace};
-use super::table::options::with_options;
+use super::table::options::merge_storage_options;
 
 /// The maximum number of columns in an index, as in PostgreSQL.
 const COLUMNS_MAX: usize = 32;
@@ -54,7 +54,7 @@ impl KeyColumn {
         {
             return Ok(KeyColumn { order, class, collation, ..KeyColumn::named(name) });
         }
-        let name = figured_name(&column.value).unwrap_or_else(|| "expr".to_owned());
+        let name = implied_column_name(&column.value).unwrap_or_else(|| "expr".to_owned());
         Ok(KeyColumn { name, expr: Some(column.value.clone()), class, order, collation })
     }
 }
@@ -102,7 +102,7 @@ impl KeySpec {
         primary: bool,
         timing: ConstraintTiming,
     ) -> SqlResult<KeySpec> {
-        refuse_width(columns.len())?;
+        check_column_count(columns.len())?;
         let columns = columns.iter().map(|name| KeyColumn::named(name)).collect();
         Ok(KeySpec {
             name,
@@ -127,7 +127,7 @@ impl KeySpec {
         filter: Option<&ast::Expr>,
         timing: ConstraintTiming,
     ) -> SqlResult<KeySpec> {
-        refuse_width(elements.len())?;
+        check_column_count(elements.len())?;
         let method = method.map_or(Ok(AccessMethod::Btree), AccessMethod::named)?;
         if matches!(method, AccessMethod::Gin | AccessMethod::Brin) {
             let message =
@@ -167,17 +167,18 @@ impl KeySpec {
         renamed: &dyn Fn(&str) -> SqlResult<String>,
     ) -> SqlResult<KeySpec> {
         let name = |n: &usize| table.columns[*n].name.clone();
-        let tree = |formula: &Formula| stored_expr::expression(&renamed(formula.text())?);
-        let collation = |part: &IndexColumn| part.recollated.then(|| by_oid(part.ty.collation.oid));
+        let tree = |formula: &IndexExpr| stored_expr::expression(&renamed(formula.text())?);
+        let collation =
+            |part: &IndexColumn| part.recollated.then(|| collation_name_from_oid(part.ty.collation.oid));
         let columns = index.columns.iter().map(|part| match &part.source {
             KeySource::Column(n) => {
-                let (class, collation) = (class_like(part), collation(part));
+                let (class, collation) = (explicit_class_name(part), collation(part));
                 Ok(KeyColumn { order: part.order, class, collation, ..KeyColumn::named(&name(n)) })
             }
             KeySource::Expr(formula) => {
                 let expr = tree(formula)?;
-                let name = figured_name(&expr).unwrap_or_else(|| "expr".to_owned());
-                let (class, collation) = (class_like(part), collation(part));
+                let name = implied_column_name(&expr).unwrap_or_else(|| "expr".to_owned());
+                let (class, collation) = (explicit_class_name(part), collation(part));
                 Ok(KeyColumn { name, expr: Some(expr), class, order: part.order, collation })
             }
         });
@@ -214,7 +215,7 @@ fn refuse_for_method(method: AccessMethod, create: &ast::CreateIndex) -> SqlResu
     Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
 }
 
-fn refuse_width(columns: usize) -> SqlResult<()> {
+fn check_column_count(columns: usize) -> SqlResult<()> {
     if columns <= COLUMNS_MAX {
         return Ok(());
     }
@@ -223,7 +224,7 @@ fn refuse_width(columns: usize) -> SqlResult<()> {
 }
 
 /// Rejects a unique key that lacks a partition key column, because uniqueness is enforced only within each partition.
-fn refuse_partial(
+fn check_key_covers_partition_key(
     table: &TableInfo,
     by: &Partitioning,
     columns: &[IndexColumn],
@@ -262,7 +263,7 @@ impl Ddl<'_> {
         if key.unique
             && let Some(by) = &table.partitioning
         {
-            refuse_partial(table, by, &columns, key.primary)?;
+            check_key_covers_partition_key(table, by, &columns, key.primary)?;
         }
         let predicate = match &key.predicate {
             Some(expr) => Some(Arc::new(self.binder()?.index_predicate(table, expr)?)),
@@ -354,7 +355,7 @@ impl Ddl<'_> {
             self.refuse_class(method, part.class.as_ref(), ty)?;
             let class = inverted_class(method, part.class.as_ref(), ty);
             let column = IndexColumn { source, ty, order: part.order, class, recollated: false };
-            return self.recollated(column, part);
+            return self.apply_key_collation(column, part);
         }
         let column = table.column(&part.name).ok_or_else(|| {
             if constraint {
@@ -367,7 +368,7 @@ impl Ddl<'_> {
         self.refuse_class(method, part.class.as_ref(), ty)?;
         let class = inverted_class(method, part.class.as_ref(), ty);
         let column = IndexColumn { class, ..IndexColumn::of(&table.columns, column, part.order) };
-        self.recollated(column, part)
+        self.apply_key_collation(column, part)
     }
 
     /// Rejects an operator class that does not exist. The extensions `btree_gist` and `btree_gin` provide one for every sortable
@@ -381,17 +382,17 @@ impl Ddl<'_> {
         let extension = match method {
             AccessMethod::Gist => "btree_gist",
             AccessMethod::Gin => "btree_gin",
-            _ => return refuse_class(method, class, ty),
+            _ => return check_operator_class(method, class, ty),
         };
         if ty.is_comparable() && class.is_none() && !method.takes(ty) && self.view().has_extension(extension)
         {
             return Ok(());
         }
-        refuse_class(method, class, ty)
+        check_operator_class(method, class, ty)
     }
 
     /// Applies the collation of the COLLATE clause or operator class to an index column.
-    fn recollated(&mut self, column: IndexColumn, part: &KeyColumn) -> SqlResult<IndexColumn> {
+    fn apply_key_collation(&mut self, column: IndexColumn, part: &KeyColumn) -> SqlResult<IndexColumn> {
         let of_expression = part.expr.as_ref().and_then(|expr| match &expr.kind {
             ast::ExprKind::Collate { collation, .. } => Some(collation),
             _ => None,
@@ -400,7 +401,7 @@ impl Ddl<'_> {
             Some(name) => Some(self.with_collation(column.ty.plain(), Some(name))?.collation),
             None => None,
         };
-        Ok(match of_class(part.class.as_ref()).or(given) {
+        Ok(match operator_class_collation(part.class.as_ref()).or(given) {
             Some(collation) => column.collated(collation),
             None => column,
         })
@@ -410,10 +411,10 @@ impl Ddl<'_> {
         // PostgreSQL takes SHARE, which two sessions can hold at once. Here the later table definition would then lose the other
         // session's index.
         let table = self.lock(&create.table.name, TableLock::ShareRowExclusive).await?;
-        if !self.alone {
+        if !self.only {
             self.lock_with_partitions(table.oid, TableLock::ShareRowExclusive).await?;
         }
-        let Some(index) = self.index_to_make(&table, create)? else { return Ok(()) };
+        let Some(index) = self.index_definition(&table, create)? else { return Ok(()) };
         self.make_index(&table, index).await?;
         Ok(())
     }
@@ -426,7 +427,7 @@ impl Ddl<'_> {
 
     async fn make_index(&mut self, table: &TableInfo, index: NewIndex) -> SqlResult<Arc<TableInfo>> {
         for part in &index.columns {
-            self.hold_collation(part.ty).await?;
+            self.lock_collation(part.ty).await?;
         }
         let (memory, name) = (self.ctx.maintenance_memory(), index.name.clone());
         let table = self.db.catalog.create_index(self.txn, table, index, memory).await?;
@@ -434,7 +435,7 @@ impl Ddl<'_> {
     }
 
     /// Returns the index definition for CREATE INDEX, or `None` if IF NOT EXISTS applies.
-    pub(super) fn index_to_make(
+    pub(super) fn index_definition(
         &mut self,
         table: &TableInfo,
         create: &ast::CreateIndex,
@@ -442,7 +443,7 @@ impl Ddl<'_> {
         let method = create.access_method.as_deref().map_or(Ok(AccessMethod::Btree), AccessMethod::named)?;
         refuse_for_method(method, create)?;
         refuse_tablespace(create.tablespace.as_ref())?;
-        with_options(Vec::new(), &create.options, true)?;
+        merge_storage_options(Vec::new(), &create.options, true)?;
         let included = create.include.iter().map(|column| match &column.value.kind {
             ExprKind::Column(names) if names.len() == 1 => Ok(names[0].clone()),
             _ => Err(SqlError::new(
@@ -456,7 +457,7 @@ impl Ddl<'_> {
         {
             return Ok(None);
         }
-        refuse_width(create.columns.len())?;
+        check_column_count(create.columns.len())?;
         let key = KeySpec {
             name: create.name.clone(),
             columns: create.columns.iter().map(KeyColumn::of).collect::<SqlResult<_>>()?,

@@ -4,7 +4,7 @@
 //! bytewise.
 
 use sextant_catalog::{AccessMethod, IndexColumn};
-use sextant_parser::ast::{At, ObjectName};
+use sextant_parser::ast::{ObjectName, SourcePosition};
 use sextant_values::inverted::InvertedClass;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, sqlstate};
 
@@ -45,7 +45,11 @@ const OF_OTHERS: [(AccessMethod, &[&str]); 4] = [
 
 /// Rejects an operator class that does not exist or does not accept `ty`. If no class is given, rejects a type without a default
 /// class.
-pub(crate) fn refuse_class(method: AccessMethod, class: Option<&ObjectName>, ty: SqlType) -> SqlResult<()> {
+pub(crate) fn check_operator_class(
+    method: AccessMethod,
+    class: Option<&ObjectName>,
+    ty: SqlType,
+) -> SqlResult<()> {
     let Some(class) = class else {
         if method.takes(ty) {
             return Ok(());
@@ -108,8 +112,8 @@ pub(crate) fn inverted_class(
 }
 
 /// Returns the name of an index column's operator class, or `None` if it is the default for the type.
-pub(crate) fn class_like(part: &IndexColumn) -> Option<ObjectName> {
-    Some(ObjectName { parts: vec![part.own_class()?.to_owned()], at: At(0) })
+pub(crate) fn explicit_class_name(part: &IndexColumn) -> Option<ObjectName> {
+    Some(ObjectName { parts: vec![part.own_class()?.to_owned()], at: SourcePosition(0) })
 }
 
 fn unknown_class(name: &str, method: AccessMethod) -> SqlError {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_catalog::{CatalogView, Commented, Relation, TableInfo};
+use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo};
 use sextant_query::bind::find_relation;
 use sextant_query::{Notice, OpenDatabase, ReindexSpec, Reindexed, SessionContext};
 use sextant_tables::txn::{TableLock, Transaction};
@@ -33,7 +33,7 @@ async fn run(
     let mut notices = Vec::new();
     txn.begin_statement();
     let mut ddl = Ddl::new(db, ctx, txn, &mut notices);
-    for (table, indexes) in ddl.what_to_reindex(spec, TableLock::AccessExclusive).await? {
+    for (table, indexes) in ddl.lock_reindex_targets(spec, TableLock::AccessExclusive).await? {
         if indexes.is_empty() {
             let message = format!("table \"{}\" has no indexes to reindex", table.name);
             notices.push(Notice::note(message));
@@ -86,7 +86,7 @@ async fn run_all(
 
 /// Returns the schema and name of each indexed table that the current role owns in the target schema or database.
 fn tables_of(
-    view: &CatalogView,
+    view: &CatalogSnapshot,
     ctx: &SessionContext,
     spec: &ReindexSpec,
 ) -> SqlResult<Vec<(Option<String>, String)>> {
@@ -103,7 +103,7 @@ fn tables_of(
         _ => None,
     };
     let (kind, on) = match schema {
-        Some(schema) => ("schema", Commented::Schema(schema)),
+        Some(schema) => ("schema", ObjectAddress::Schema(schema)),
         None => ("database", view.this_database()),
     };
     if !view.owns(ctx.role(), on) {
@@ -117,7 +117,7 @@ fn tables_of(
     let is_meant = |table: &&Arc<TableInfo>| {
         table.partitioning.is_none()
             && schema.is_none_or(|schema| schema == table.namespace)
-            && view.owns(ctx.role(), Commented::Relation(table.oid, 0))
+            && view.owns(ctx.role(), ObjectAddress::Relation(table.oid, 0))
     };
     Ok(tables.filter(is_meant).map(|table| (Some(table.schema.clone()), table.name.clone())).collect())
 }
@@ -135,7 +135,7 @@ impl Ddl<'_> {
         let Some(table) = view.table(table) else { return Ok(()) };
         for index in indexes.iter().filter(|index| index.valid) {
             for partition in self.view().parts_of(table.oid) {
-                self.index_like(table, index, partition).await?;
+                self.copy_index_to_partition(table, index, partition).await?;
             }
         }
         Ok(())
@@ -143,7 +143,7 @@ impl Ddl<'_> {
 
     /// Locks and returns the target tables, each with the OIDs of the indexes to rebuild. A partitioned table expands to its
     /// partitions.
-    pub(crate) async fn what_to_reindex(
+    pub(crate) async fn lock_reindex_targets(
         &mut self,
         spec: &ReindexSpec,
         lock: TableLock,
@@ -169,13 +169,15 @@ impl Ddl<'_> {
             let same = again.as_ref().map(Relation::oid) == found.as_ref().map(Relation::oid);
             let (true, Some(table)) = (same, view.table(oid)) else { continue };
             refuse_system(table)?;
-            self.must_own(Commented::Relation(found.as_ref().map_or(oid, Relation::oid), 0))?;
+            self.must_own(ObjectAddress::Relation(found.as_ref().map_or(oid, Relation::oid), 0))?;
             let leaves = match view.partitions(table) {
                 Some(partitions) => partitions.leaves().into_iter().map(|(leaf, _)| leaf).collect(),
                 None => vec![table.clone()],
             };
             let is_meant = |own: &u32| match &again {
-                Some(Relation::Index(index)) => *own == index.oid || view.line_of(*own).contains(&index.oid),
+                Some(Relation::Index(index)) => {
+                    *own == index.oid || view.partition_ancestors(*own).contains(&index.oid)
+                }
                 _ => true,
             };
             let with_indexes = |leaf: Arc<TableInfo>| {

@@ -10,7 +10,7 @@ use sextant_tables::txn::{Isolation, TableLock};
 use sextant_values::SqlResult;
 use sextant_volume::BoxFuture;
 
-use super::concurrent::{begin, complete, current, drop_beside};
+use super::concurrent::{begin, complete_concurrent_build, current_table_and_index, drop_index_concurrently};
 use crate::ddl::Ddl;
 
 /// Runs REINDEX CONCURRENTLY and returns its notices. Must be called outside a transaction.
@@ -34,7 +34,7 @@ async fn run(
     let mut guard = db.txns.begin(Isolation::ReadCommitted);
     guard.set_lock_timeout(lock_timeout);
     let mut ddl = Ddl::new(db, ctx, &mut guard, &mut notices);
-    let tables = ddl.what_to_reindex(spec, TableLock::ShareUpdateExclusive).await?;
+    let tables = ddl.lock_reindex_targets(spec, TableLock::ShareUpdateExclusive).await?;
     guard.end_statement();
     for (table, indexes) in tables {
         if indexes.is_empty() {
@@ -43,15 +43,15 @@ async fn run(
             notices.push(Notice::note(message));
         }
         for old in indexes {
-            let Some((table, index)) = current(db, table.oid, old) else { continue };
+            let Some((table, index)) = current_table_and_index(db, table.oid, old) else { continue };
             let mut txn = begin(db);
             let beside = db.catalog.declare_index(&mut txn, &table, like(&index)).await?;
             txn.commit().await?;
             // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
             guard.wait_for_table(table.oid, TableLock::Share).await?;
-            complete(db, table.oid, beside, lock_timeout).await?;
+            complete_concurrent_build(db, table.oid, beside, lock_timeout).await?;
             let (Some((table, index)), Some((_, new))) =
-                (current(db, table.oid, old), current(db, table.oid, beside))
+                (current_table_and_index(db, table.oid, old), current_table_and_index(db, table.oid, beside))
             else {
                 continue;
             };
@@ -59,8 +59,8 @@ async fn run(
             db.catalog.exchange_entries(&mut txn, &table, &index, &new).await?;
             txn.commit().await?;
             guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
-            if let Some((table, gone)) = current(db, table.oid, beside) {
-                drop_beside(db, &mut guard, &table, &gone).await?;
+            if let Some((table, gone)) = current_table_and_index(db, table.oid, beside) {
+                drop_index_concurrently(db, &mut guard, &table, &gone).await?;
             }
         }
     }

@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogView, Commented, Names, Relation, Rights, RoutineInfo, TableInfo, TypeInfo, identifiers,
+    CatalogSnapshot, NameResolver, ObjectAddress, PrivilegeSet, Relation, RoutineInfo, TableInfo, TypeInfo,
+    identifiers,
 };
 use sextant_parser::ast::{ObjectName, RoleName};
 use sextant_values::{SqlResult, SqlType, TypeCatalog};
@@ -14,112 +15,114 @@ use crate::ddl::Ddl;
 
 impl Ddl<'_> {
     /// Returns the catalog snapshot for privilege checks, or `None` if the current role is a superuser.
-    pub(crate) fn limited(&mut self) -> Option<Arc<CatalogView>> {
+    pub(crate) fn view_unless_superuser(&mut self) -> Option<Arc<CatalogSnapshot>> {
         let view = self.view();
         (!view.is_superuser(self.ctx.role())).then_some(view)
     }
 
     /// Fails with 42501 unless the current role has the privileges of the object's owner.
-    pub(crate) fn must_own(&mut self, on: Commented) -> SqlResult<()> {
-        let Some(view) = self.limited() else { return Ok(()) };
-        let on = view.holder(on);
+    pub(crate) fn must_own(&mut self, on: ObjectAddress) -> SqlResult<()> {
+        let Some(view) = self.view_unless_superuser() else { return Ok(()) };
+        let on = view.containing_object(on);
         match on {
             // The caller has already checked the permission to alter roles.
-            Commented::Role(_) => Ok(()),
+            ObjectAddress::Role(_) => Ok(()),
             _ if view.owns(self.ctx.role(), on) => Ok(()),
-            Commented::Database(oid) => {
+            ObjectAddress::Database(oid) => {
                 Err(denied(format!("must be owner of database {}", self.ctx.database_name(&view, oid))))
             }
-            Commented::Type(oid) => {
-                Err(denied(format!("must be owner of type {}", self.type_called(&view, oid))))
+            ObjectAddress::Type(oid) => {
+                Err(denied(format!("must be owner of type {}", self.type_display_name(&view, oid))))
             }
-            Commented::Relation(oid, column) if column > 0 => Err(denied(format!(
+            ObjectAddress::Relation(oid, column) if column > 0 => Err(denied(format!(
                 "must be owner of relation {}",
-                view.called(Commented::Relation(oid, 0)).1
+                view.kind_and_name(ObjectAddress::Relation(oid, 0)).1
             ))),
             _ => Err(view.not_owner(on)),
         }
     }
 
     pub(crate) fn must_own_relation(&mut self, relation: &Relation) -> SqlResult<()> {
-        self.must_own(Commented::Relation(relation.oid(), 0))
+        self.must_own(ObjectAddress::Relation(relation.oid(), 0))
     }
 
     /// Fails with 42501 unless the current role owns the object or its schema. Either is enough to drop the object.
-    pub(crate) fn must_own_or_schema(&mut self, on: Commented, schema: u32) -> SqlResult<()> {
-        match self.limited() {
-            Some(view) if view.owns(self.ctx.role(), Commented::Schema(schema)) => Ok(()),
+    pub(crate) fn must_own_or_schema(&mut self, on: ObjectAddress, schema: u32) -> SqlResult<()> {
+        match self.view_unless_superuser() {
+            Some(view) if view.owns(self.ctx.role(), ObjectAddress::Schema(schema)) => Ok(()),
             Some(_) => self.must_own(on),
             None => Ok(()),
         }
     }
 
     /// Fails with 42501 unless the current role has at least one of these privileges on the object.
-    pub(crate) fn must_have(&mut self, on: Commented, any_of: Rights) -> SqlResult<()> {
-        match self.limited() {
-            Some(view) if (view.rights(self.ctx.role(), on) & any_of).is_empty() => Err(match on {
-                Commented::Database(oid) => self.ctx.denied_on_database(&view, oid),
-                Commented::Type(oid) => {
-                    denied(format!("permission denied for type {}", self.type_called(&view, oid)))
+    pub(crate) fn require_privilege(&mut self, on: ObjectAddress, any_of: PrivilegeSet) -> SqlResult<()> {
+        match self.view_unless_superuser() {
+            Some(view) if (view.privileges_on(self.ctx.role(), on) & any_of).is_empty() => Err(match on {
+                ObjectAddress::Database(oid) => self.ctx.denied_on_database(&view, oid),
+                ObjectAddress::Type(oid) => {
+                    denied(format!("permission denied for type {}", self.type_display_name(&view, oid)))
                 }
-                _ => view.denied(on),
+                _ => view.permission_denied(on),
             }),
             _ => Ok(()),
         }
     }
 
     /// Returns a type's name, schema-qualified if the search path would not find it.
-    fn type_called(&self, view: &CatalogView, oid: u32) -> String {
-        let names = Names::new(Some(view), &self.ctx.session().search_path);
+    fn type_display_name(&self, view: &CatalogSnapshot, oid: u32) -> String {
+        let names = NameResolver::new(Some(view), &self.ctx.session().search_path);
         names.object_name(SqlType::REGTYPE, oid).unwrap_or_default()
     }
 
     /// Fails with 42501 without the TRUNCATE privilege on the table.
-    pub(crate) fn may_empty(&mut self, table: &TableInfo) -> SqlResult<()> {
-        self.must_have(Commented::Relation(table.oid, 0), Rights::TRUNCATE)
+    pub(crate) fn check_truncate_privilege(&mut self, table: &TableInfo) -> SqlResult<()> {
+        self.require_privilege(ObjectAddress::Relation(table.oid, 0), PrivilegeSet::TRUNCATE)
     }
 
     /// Fails with 42501 without the SELECT privilege that LIKE needs on its source relation.
-    pub(crate) fn may_copy(&mut self, relation: u32) -> SqlResult<()> {
-        self.must_have(Commented::Relation(relation, 0), Rights::SELECT)
+    pub(crate) fn check_like_privilege(&mut self, relation: u32) -> SqlResult<()> {
+        self.require_privilege(ObjectAddress::Relation(relation, 0), PrivilegeSet::SELECT)
     }
 
     /// Fails with 42501 unless the role has the REFERENCES privilege on the table or on at least one of its columns.
-    pub(crate) fn may_refer_to_any(&mut self, table: &TableInfo) -> SqlResult<()> {
+    pub(crate) fn check_any_references_privilege(&mut self, table: &TableInfo) -> SqlResult<()> {
         let columns: Vec<usize> = table.live_columns().map(|(n, _)| n).collect();
-        match columns.iter().any(|n| self.may_refer(table.oid, &[*n]).is_ok()) {
+        match columns.iter().any(|n| self.check_references_privilege(table.oid, &[*n]).is_ok()) {
             true => Ok(()),
-            false => self.may_refer(table.oid, &[]),
+            false => self.check_references_privilege(table.oid, &[]),
         }
     }
 
     /// Fails with 42501 unless the role has the REFERENCES privilege on the table or on all of `columns`.
-    pub(crate) fn may_refer(&mut self, table: u32, columns: &[usize]) -> SqlResult<()> {
-        let Some(view) = self.limited() else { return Ok(()) };
+    pub(crate) fn check_references_privilege(&mut self, table: u32, columns: &[usize]) -> SqlResult<()> {
+        let Some(view) = self.view_unless_superuser() else { return Ok(()) };
         let role = self.ctx.role();
-        let has = |column: i32| view.rights(role, Commented::Relation(table, column)).has(Rights::REFERENCES);
+        let has = |column: i32| {
+            view.privileges_on(role, ObjectAddress::Relation(table, column)).has(PrivilegeSet::REFERENCES)
+        };
         if has(0) || !columns.is_empty() && columns.iter().all(|n| has(*n as i32 + 1)) {
             return Ok(());
         }
-        Err(view.denied(Commented::Relation(table, 0)))
+        Err(view.permission_denied(ObjectAddress::Relation(table, 0)))
     }
 
     /// Fails with 42501 without the USAGE privilege on a user-defined type.
-    pub(crate) fn may_use_type(&mut self, declared: Option<&Arc<TypeInfo>>) -> SqlResult<()> {
+    pub(crate) fn check_type_usage(&mut self, declared: Option<&Arc<TypeInfo>>) -> SqlResult<()> {
         match declared {
-            Some(info) => self.must_have(Commented::Type(info.oid), Rights::USAGE),
+            Some(info) => self.require_privilege(ObjectAddress::Type(info.oid), PrivilegeSet::USAGE),
             None => Ok(()),
         }
     }
 
     /// Checks a change of ownership: the current role must be a member of the new owner, and the new owner needs CREATE on the
     /// schema.
-    pub(crate) fn may_give_to(&mut self, owner: u32, schema: Option<u32>) -> SqlResult<()> {
-        let Some(view) = self.limited() else { return Ok(()) };
+    pub(crate) fn check_new_owner(&mut self, owner: u32, schema: Option<u32>) -> SqlResult<()> {
+        let Some(view) = self.view_unless_superuser() else { return Ok(()) };
         self.must_be_member(owner)?;
-        let on = schema.map(Commented::Schema);
-        match on.filter(|on| !view.rights(owner, *on).has(Rights::CREATE)) {
-            Some(on) => Err(view.denied(on)),
+        let on = schema.map(ObjectAddress::Schema);
+        match on.filter(|on| !view.privileges_on(owner, *on).has(PrivilegeSet::CREATE)) {
+            Some(on) => Err(view.permission_denied(on)),
             None => Ok(()),
         }
     }
@@ -130,31 +133,37 @@ impl Ddl<'_> {
         if view.is_member(self.ctx.role(), of) {
             return Ok(());
         }
-        Err(denied(format!("must be member of role \"{}\"", self.ctx.role_shown(&view, of))))
+        Err(denied(format!("must be member of role \"{}\"", self.ctx.role_display_name(&view, of))))
     }
 
     /// Returns the OID of a role named in a statement.
     pub(crate) fn role(&mut self, name: &RoleName) -> SqlResult<u32> {
         let view = self.view();
-        self.ctx.role_meant(&view, name)
+        self.ctx.resolve_role(&view, name)
     }
 
     /// Applies [`Ddl::must_own_or_schema`] to a routine. The error names the routine as the statement does.
     pub(crate) fn may_drop_routine(&mut self, routine: &RoutineInfo, name: &ObjectName) -> SqlResult<()> {
         let word = routine.word();
-        let owned = self.must_own_or_schema(Commented::Routine(routine.oid), routine.namespace);
-        owned.map_err(|_| denied(format!("must be owner of {word} {}", identifiers::shown(name))))
+        let owned = self.must_own_or_schema(ObjectAddress::Routine(routine.oid), routine.namespace);
+        owned.map_err(|_| denied(format!("must be owner of {word} {}", identifiers::display_name(name))))
     }
 
     /// Fails with 42501 without the EXECUTE privilege on a trigger function.
-    pub(crate) fn may_call(&mut self, routine: &RoutineInfo, name: &ObjectName) -> SqlResult<()> {
-        let allowed = self.must_have(Commented::Routine(routine.oid), Rights::EXECUTE);
-        allowed.map_err(|_| denied(format!("permission denied for function {}", identifiers::shown(name))))
+    pub(crate) fn check_execute_privilege(
+        &mut self,
+        routine: &RoutineInfo,
+        name: &ObjectName,
+    ) -> SqlResult<()> {
+        let allowed = self.require_privilege(ObjectAddress::Routine(routine.oid), PrivilegeSet::EXECUTE);
+        allowed.map_err(|_| {
+            denied(format!("permission denied for function {}", identifiers::display_name(name)))
+        })
     }
 
     /// Checks that the current role owns a routine, and returns the routine.
-    pub(crate) fn own_routine(&mut self, routine: Arc<RoutineInfo>) -> SqlResult<Arc<RoutineInfo>> {
-        self.must_own(Commented::Routine(routine.oid))?;
+    pub(crate) fn require_routine_owner(&mut self, routine: Arc<RoutineInfo>) -> SqlResult<Arc<RoutineInfo>> {
+        self.must_own(ObjectAddress::Routine(routine.oid))?;
         Ok(routine)
     }
 }

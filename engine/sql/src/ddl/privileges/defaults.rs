@@ -1,42 +1,42 @@
 //! ALTER DEFAULT PRIVILEGES, which sets the privileges on objects that a role creates in the future.
 
-use sextant_catalog::{Acl, Granting, INVALID_GRANT, Kind, Rights};
+use sextant_catalog::{Acl, AclChange, AclObjectKind, INVALID_GRANT, PrivilegeSet};
 use sextant_parser::ast::{AlterDefaultPrivileges, GrantTarget, ObjectKind};
 use sextant_values::{SqlError, SqlResult};
 
-use super::grant::right_on;
+use super::grant::parse_privilege;
 use crate::ddl::{Ddl, undefined_schema};
 
 impl Ddl<'_> {
-    pub(crate) async fn grant_later(&mut self, alter: &AlterDefaultPrivileges) -> SqlResult<()> {
+    pub(crate) async fn alter_default_privileges(&mut self, alter: &AlterDefaultPrivileges) -> SqlResult<()> {
         let grant = &alter.grant;
         let GrantTarget::Later(kind) = &grant.on else {
             return Err(SqlError::internal("ALTER DEFAULT PRIVILEGES names existing objects"));
         };
         let (kind, word) = match kind {
-            ObjectKind::Table => (Kind::Table, "relation"),
-            ObjectKind::Sequence => (Kind::Sequence, "sequence"),
-            ObjectKind::Type => (Kind::Type, "type"),
-            ObjectKind::Schema => (Kind::Schema, "schema"),
-            _ => (Kind::Routine, "function"),
+            ObjectKind::Table => (AclObjectKind::Table, "relation"),
+            ObjectKind::Sequence => (AclObjectKind::Sequence, "sequence"),
+            ObjectKind::Type => (AclObjectKind::Type, "type"),
+            ObjectKind::Schema => (AclObjectKind::Schema, "schema"),
+            _ => (AclObjectKind::Routine, "function"),
         };
         let to = self.grantees(&grant.roles)?;
-        let mut rights = if grant.privileges.is_empty() { kind.rights() } else { Rights::NONE };
+        let mut rights = if grant.privileges.is_empty() { kind.all_privileges() } else { PrivilegeSet::NONE };
         for privilege in &grant.privileges {
             if !privilege.columns.is_empty() {
                 let message = "default privileges cannot be set for columns";
                 return Err(SqlError::new(INVALID_GRANT, message));
             }
-            rights = rights | right_on(&privilege.name, kind.rights(), word)?;
+            rights = rights | parse_privilege(&privilege.name, kind.all_privileges(), word)?;
         }
         let mut owners = vec![self.ctx.role()];
         if !alter.roles.is_empty() {
-            owners = self.roles_meant(&alter.roles)?;
+            owners = self.resolve_roles(&alter.roles)?;
         }
         let view = self.view();
         let mut schemas = Vec::new();
         for schema in &alter.schemas {
-            if kind == Kind::Schema {
+            if kind == AclObjectKind::Schema {
                 let message = "cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS";
                 return Err(SqlError::new(INVALID_GRANT, message));
             }
@@ -50,12 +50,19 @@ impl Ddl<'_> {
             for schema in &schemas {
                 let place = (owner, *schema, kind);
                 // Per-schema defaults are added to the global ones, so they start empty.
-                let usual = if *schema == 0 { Acl::usual(kind, owner) } else { Acl::default() };
+                let usual = if *schema == 0 { Acl::default_for(kind, owner) } else { Acl::default() };
                 let before = view.default_acl(place).map_or_else(|| usual.clone(), |acl| Acl::clone(acl));
                 let (option, cascade) = (grant.grant_option, grant.cascade);
-                let what = Granting { grant: grant.grant, option, cascade, to: &to, rights, by: owner };
+                let what = AclChange {
+                    grant: grant.grant,
+                    grant_option: option,
+                    cascade,
+                    grantees: &to,
+                    privileges: rights,
+                    grantor: owner,
+                };
                 let inherits = |role: u32, of: u32| view.inherits(role, of);
-                let after = before.after(&what, owner, &inherits)?.sorted();
+                let after = before.with_change(&what, owner, &inherits)?.sorted();
                 let after = Some(after).filter(|after| *after != usual.clone().sorted());
                 self.db.catalog.set_default_acl(self.txn, place, after).await?;
             }

@@ -1,6 +1,9 @@
 //! GRANT and REVOKE of privileges on existing objects.
 
-use sextant_catalog::{Acl, Commented, EVERYBODY, Granting, INVALID_GRANT, Kind, Language, Relation, Rights};
+use sextant_catalog::{
+    Acl, AclChange, AclObjectKind, INVALID_GRANT, Language, ObjectAddress, PUBLIC_GRANTEE, PrivilegeSet,
+    Relation,
+};
 use sextant_parser::ast::{Grant, GrantTarget, ObjectKind, ObjectName, ObjectReference, Privilege, RoleName};
 use sextant_query::bind::{find_type, undefined_table, undefined_type};
 use sextant_query::{Notice, functions};
@@ -11,9 +14,9 @@ use crate::ddl::{Ddl, undefined_schema};
 use crate::prepare::undefined_language;
 
 /// The privileges that a GRANT or REVOKE lists, for the whole object and for individual columns.
-pub(crate) struct Wanted<'a> {
-    whole: Rights,
-    columns: Vec<(&'a str, Rights)>,
+pub(crate) struct RequestedPrivileges<'a> {
+    whole: PrivilegeSet,
+    columns: Vec<(&'a str, PrivilegeSet)>,
     /// Whether the statement specified ALL PRIVILEGES.
     is_all: bool,
 }
@@ -41,42 +44,52 @@ fn invalid(message: String) -> SqlError {
 }
 
 /// Parses a privilege name and checks that it is in `all`, the privileges valid for the object kind `what`.
-pub(crate) fn right_on(name: &str, all: Rights, what: &str) -> SqlResult<Rights> {
-    let right = Rights::named(name)
+pub(crate) fn parse_privilege(name: &str, all: PrivilegeSet, what: &str) -> SqlResult<PrivilegeSet> {
+    let right = PrivilegeSet::named(name)
         .ok_or_else(|| SqlError::syntax(format!("unrecognized privilege type \"{name}\"")))?;
     match all.has(right) {
         true => Ok(right),
         false => {
-            let word = if right == Rights::TEMPORARY { "TEMP" } else { right.word() };
+            let word = if right == PrivilegeSet::TEMPORARY { "TEMP" } else { right.keyword() };
             Err(invalid(format!("invalid privilege type {word} for {what}")))
         }
     }
 }
 
-impl<'a> Wanted<'a> {
+impl<'a> RequestedPrivileges<'a> {
     /// Parses a list of privileges on large objects.
-    pub(crate) fn of_large_objects(privileges: &'a [Privilege]) -> SqlResult<Rights> {
-        Wanted::of(privileges, ObjectKind::LargeObject, Kind::LargeObject).map(|wanted| wanted.whole)
+    pub(crate) fn of_large_objects(privileges: &'a [Privilege]) -> SqlResult<PrivilegeSet> {
+        RequestedPrivileges::of(privileges, ObjectKind::LargeObject, AclObjectKind::LargeObject)
+            .map(|wanted| wanted.whole)
     }
 
-    fn of(privileges: &'a [Privilege], kind: ObjectKind, of: Kind) -> SqlResult<Wanted<'a>> {
+    fn of(
+        privileges: &'a [Privilege],
+        kind: ObjectKind,
+        of: AclObjectKind,
+    ) -> SqlResult<RequestedPrivileges<'a>> {
         if privileges.is_empty() {
-            return Ok(Wanted { whole: of.rights(), columns: Vec::new(), is_all: true });
+            return Ok(RequestedPrivileges { whole: of.all_privileges(), columns: Vec::new(), is_all: true });
         }
-        let mut wanted = Wanted { whole: Rights::NONE, columns: Vec::new(), is_all: false };
+        let mut wanted =
+            RequestedPrivileges { whole: PrivilegeSet::NONE, columns: Vec::new(), is_all: false };
         for privilege in privileges {
             if privilege.columns.is_empty() {
                 // `GRANT ... ON t` may also name a sequence.
-                let all = if of == Kind::Table { of.rights() | Kind::Sequence.rights() } else { of.rights() };
-                wanted.whole = wanted.whole | right_on(&privilege.name, all, word(kind))?;
+                let all = if of == AclObjectKind::Table {
+                    of.all_privileges() | AclObjectKind::Sequence.all_privileges()
+                } else {
+                    of.all_privileges()
+                };
+                wanted.whole = wanted.whole | parse_privilege(&privilege.name, all, word(kind))?;
                 continue;
             }
             if kind != ObjectKind::Table {
                 return Err(invalid("column privileges are only valid for relations".to_owned()));
             }
             let right = match privilege.name.as_str() {
-                "all" => Kind::Column.rights(),
-                name => right_on(name, Kind::Column.rights(), "column")?,
+                "all" => AclObjectKind::Column.all_privileges(),
+                name => parse_privilege(name, AclObjectKind::Column.all_privileges(), "column")?,
             };
             wanted.columns.extend(privilege.columns.iter().map(|column| (column.as_str(), right)));
         }
@@ -109,27 +122,28 @@ impl Ddl<'_> {
     /// Returns the OIDs of the grantees, with `EVERYBODY` for PUBLIC.
     pub(crate) fn grantees(&mut self, roles: &[RoleName]) -> SqlResult<Vec<u32>> {
         let one = |role: &RoleName| match role {
-            RoleName::Public => Ok(EVERYBODY),
+            RoleName::Public => Ok(PUBLIC_GRANTEE),
             role => self.role(role),
         };
         roles.iter().map(one).collect()
     }
 
     /// Resolves the target objects and locks them against concurrent privilege changes.
-    async fn locked_targets(&mut self, on: &GrantTarget) -> SqlResult<(ObjectKind, Vec<Commented>)> {
+    async fn locked_targets(&mut self, on: &GrantTarget) -> SqlResult<(ObjectKind, Vec<ObjectAddress>)> {
         loop {
             let (kind, targets) = self.targets(on)?;
             for on in &targets {
                 let oid = match on {
                     // The database's OID may belong to an unrelated object in another database, so it cannot serve as the lock
                     // key.
-                    Commented::Database(_) => on.place().0,
-                    _ => on.place().1,
+                    ObjectAddress::Database(_) => on.object_key().0,
+                    _ => on.object_key().1,
                 };
                 self.lock_oid(oid, TableLock::ShareUpdateExclusive).await?;
             }
             self.txn.begin_statement();
-            let places = |targets: &[Commented]| targets.iter().map(|on| on.place()).collect::<Vec<_>>();
+            let places =
+                |targets: &[ObjectAddress]| targets.iter().map(|on| on.object_key()).collect::<Vec<_>>();
             // The names may resolve to other objects now that the locks are held.
             if places(&self.targets(on)?.1) == places(&targets) {
                 return Ok((kind, targets));
@@ -137,10 +151,10 @@ impl Ddl<'_> {
         }
     }
 
-    fn targets(&mut self, on: &GrantTarget) -> SqlResult<(ObjectKind, Vec<Commented>)> {
+    fn targets(&mut self, on: &GrantTarget) -> SqlResult<(ObjectKind, Vec<ObjectAddress>)> {
         match on {
             GrantTarget::Objects(kind, objects) => {
-                let found: SqlResult<Vec<Commented>> =
+                let found: SqlResult<Vec<ObjectAddress>> =
                     objects.iter().map(|object| self.target(*kind, object)).collect();
                 Ok((*kind, found?))
             }
@@ -157,11 +171,11 @@ impl Ddl<'_> {
         }
     }
 
-    fn target(&mut self, kind: ObjectKind, object: &ObjectReference) -> SqlResult<Commented> {
+    fn target(&mut self, kind: ObjectKind, object: &ObjectReference) -> SqlResult<ObjectAddress> {
         let view = self.view();
         Ok(match (object, kind) {
-            (ObjectReference::Function(signature), _) => match self.routine_meant(kind, signature)? {
-                Some(routine) => Commented::Routine(routine.oid),
+            (ObjectReference::Function(signature), _) => match self.find_routine(kind, signature)? {
+                Some(routine) => ObjectAddress::Routine(routine.oid),
                 None if functions::exists(signature.name.name()) => {
                     return Err(SqlError::unsupported("GRANT and REVOKE on the system's own functions"));
                 }
@@ -172,14 +186,14 @@ impl Ddl<'_> {
             }
             (ObjectReference::Name(name), ObjectKind::Schema) => {
                 let schema = view.namespace(name.name()).ok_or_else(|| undefined_schema(name.name()))?;
-                Commented::Schema(schema)
+                ObjectAddress::Schema(schema)
             }
             (ObjectReference::Name(name), ObjectKind::Database) => {
-                Commented::Database(self.database_named(name.name())?)
+                ObjectAddress::Database(self.database_named(name.name())?)
             }
             (ObjectReference::Name(name), ObjectKind::Language) => {
                 let language = Language::named(name.name()).ok_or_else(|| undefined_language(name.name()))?;
-                Commented::Language(language.oid())
+                ObjectAddress::Language(language.oid())
             }
             (ObjectReference::Name(name), ObjectKind::Type | ObjectKind::Domain) => {
                 let info = find_type(&view, self.ctx, name.schema(), name.name())?;
@@ -188,13 +202,13 @@ impl Ddl<'_> {
                     let message = format!("\"{}\" is not a domain", info.name);
                     return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
                 }
-                Commented::Type(info.oid)
+                ObjectAddress::Type(info.oid)
             }
             (_, kind) => return Err(SqlError::unsupported(format!("GRANT ON {}", kind.words()))),
         })
     }
 
-    fn relation_target(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<Commented> {
+    fn relation_target(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<ObjectAddress> {
         if sextant_query::system::find(name.schema(), name.name()).is_some() {
             return Err(SqlError::unsupported("GRANT and REVOKE on the system's own relations"));
         }
@@ -210,11 +224,16 @@ impl Ddl<'_> {
             (Relation::Table(table), _) => crate::ddl::refuse_system(table)?,
             (Relation::View(view), _) => crate::ddl::view::refuse_system_view(view)?,
         }
-        Ok(Commented::Relation(found.oid(), 0))
+        Ok(ObjectAddress::Relation(found.oid(), 0))
     }
 
     /// Appends the objects for ALL ... IN SCHEMA to `found`, oldest first.
-    fn all_in_schema(&mut self, kind: ObjectKind, schema: &str, found: &mut Vec<Commented>) -> SqlResult<()> {
+    fn all_in_schema(
+        &mut self,
+        kind: ObjectKind,
+        schema: &str,
+        found: &mut Vec<ObjectAddress>,
+    ) -> SqlResult<()> {
         let view = self.view();
         let schema = self.ctx.schema_named(&view, schema)?.ok_or_else(|| undefined_schema(schema))?;
         let mut oids: Vec<u32> = match kind {
@@ -239,8 +258,8 @@ impl Ddl<'_> {
         };
         oids.sort_unstable();
         found.extend(oids.into_iter().map(|oid| match kind {
-            ObjectKind::Table | ObjectKind::Sequence => Commented::Relation(oid, 0),
-            _ => Commented::Routine(oid),
+            ObjectKind::Table | ObjectKind::Sequence => ObjectAddress::Relation(oid, 0),
+            _ => ObjectAddress::Routine(oid),
         }));
         Ok(())
     }
@@ -249,37 +268,37 @@ impl Ddl<'_> {
         &mut self,
         grant: &Grant,
         kind: ObjectKind,
-        on: Commented,
+        on: ObjectAddress,
         to: &[u32],
     ) -> SqlResult<()> {
         let view = self.view();
-        let of = view.kind_of(on);
+        let of = view.acl_object_kind(on);
         // `ON t` does not specify the kind of relation. A sequence gets those of the listed privileges that apply to sequences.
         let names_rights = !grant.privileges.is_empty();
-        let said = if names_rights && kind == ObjectKind::Table { Kind::Table } else { of };
-        let mut wanted = Wanted::of(&grant.privileges, kind, said)?;
+        let said = if names_rights && kind == ObjectKind::Table { AclObjectKind::Table } else { of };
+        let mut wanted = RequestedPrivileges::of(&grant.privileges, kind, said)?;
         let name = match on {
-            Commented::Database(oid) => self.ctx.database_name(&view, oid).to_owned(),
-            on => view.called(on).1,
+            ObjectAddress::Database(oid) => self.ctx.database_name(&view, oid).to_owned(),
+            on => view.kind_and_name(on).1,
         };
-        if of == Kind::Table && wanted.whole.has(Rights::USAGE) {
+        if of == AclObjectKind::Table && wanted.whole.has(PrivilegeSet::USAGE) {
             return Err(invalid("invalid privilege type USAGE for table".to_owned()));
         }
-        if said != of && !of.rights().has(wanted.whole) {
+        if said != of && !of.all_privileges().has(wanted.whole) {
             let message = format!("sequence \"{name}\" only supports USAGE, SELECT, and UPDATE privileges");
             self.warn(INVALID_GRANT, message);
-            wanted.whole = wanted.whole & of.rights();
+            wanted.whole = wanted.whole & of.all_privileges();
         }
         if !wanted.whole.is_empty() {
-            self.give_rights(grant, on, (wanted.whole, wanted.is_all), to, &format!("\"{name}\"")).await?;
+            self.update_acl(grant, on, (wanted.whole, wanted.is_all), to, &format!("\"{name}\"")).await?;
         }
-        let Commented::Relation(oid, _) = on else { return Ok(()) };
+        let ObjectAddress::Relation(oid, _) = on else { return Ok(()) };
         let columns = view.relation(oid).map_or(&[][..], Relation::columns);
-        let mut parts: Vec<(i32, &str, Rights)> = Vec::new();
+        let mut parts: Vec<(i32, &str, PrivilegeSet)> = Vec::new();
         // Revoking a privilege on a table also revokes it on the table's columns.
         if !grant.grant {
-            let also = wanted.whole & Rights::OF_COLUMNS;
-            let given = view.columns_given(oid).filter(|_| !also.is_empty());
+            let also = wanted.whole & PrivilegeSet::COLUMN_PRIVILEGES;
+            let given = view.columns_with_acl(oid).filter(|_| !also.is_empty());
             let live = given.filter_map(|n| columns.get(n as usize - 1).map(|column| (n, column)));
             parts.extend(live.map(|(n, column)| (n, column.name.as_str(), also)));
         }
@@ -292,38 +311,40 @@ impl Ddl<'_> {
             parts.push((n as i32 + 1, column, *right));
         }
         for (n, column, right) in parts {
-            let part = Commented::Relation(oid, n);
+            let part = ObjectAddress::Relation(oid, n);
             let shown = format!("column \"{column}\" of relation \"{name}\"");
-            self.give_rights(grant, part, (right, wanted.is_all), to, &shown).await?;
+            self.update_acl(grant, part, (right, wanted.is_all), to, &shown).await?;
         }
         Ok(())
     }
 
-    async fn give_rights(
+    async fn update_acl(
         &mut self,
         grant: &Grant,
-        on: Commented,
-        (rights, is_all): (Rights, bool),
+        on: ObjectAddress,
+        (rights, is_all): (PrivilegeSet, bool),
         to: &[u32],
         shown: &str,
     ) -> SqlResult<()> {
         let view = self.view();
-        let of = view.kind_of(on);
+        let of = view.acl_object_kind(on);
         let (role, owner) = (self.ctx.role(), view.owner_of(on));
         let inherits = |role: u32, of: u32| view.inherits(role, of);
         let acl = view.acl_of(on, of).into_owned();
         // A grant option on a table also applies to its columns.
         let all = match on {
-            Commented::Relation(oid, 1..) => acl.and(&view.acl_of(Commented::Relation(oid, 0), Kind::Table)),
+            ObjectAddress::Relation(oid, 1..) => {
+                acl.merged_with(&view.acl_of(ObjectAddress::Relation(oid, 0), AclObjectKind::Table))
+            }
             _ => acl.clone(),
         };
         let roles = view.roles().map(|role| role.oid);
         let (by, may) = all.grantor((role, owner), rights, roles, &inherits);
-        let held = all.held(by, &inherits) | all.held_to_give(by, owner, &inherits);
-        if may.is_empty() && (held & of.rights()).is_empty() {
+        let held = all.privileges_of(by, &inherits) | all.grant_options_of(by, owner, &inherits);
+        if may.is_empty() && (held & of.all_privileges()).is_empty() {
             return Err(match on {
-                Commented::Database(oid) => self.ctx.denied_on_database(&view, oid),
-                on => view.denied(on),
+                ObjectAddress::Database(oid) => self.ctx.denied_on_database(&view, oid),
+                on => view.permission_denied(on),
             });
         }
         let given = rights & may;
@@ -336,12 +357,13 @@ impl Ddl<'_> {
             self.warn(code, format!("{amount} privileges {how} for {shown}"));
         }
         let Grant { grant, grant_option: option, cascade, .. } = *grant;
-        let what = Granting { grant, option, cascade, to, rights: given, by };
-        let after = acl.after(&what, owner, &inherits)?;
+        let what =
+            AclChange { grant, grant_option: option, cascade, grantees: to, privileges: given, grantor: by };
+        let after = acl.with_change(&what, owner, &inherits)?;
         if after == acl {
             return Ok(());
         }
-        let after = Some(after).filter(|acl| of != Kind::Column || *acl != Acl::default());
+        let after = Some(after).filter(|acl| of != AclObjectKind::Column || *acl != Acl::default());
         self.db.catalog.set_acl(self.txn, on, after).await
     }
 

@@ -9,15 +9,15 @@ use super::role::denied;
 use crate::ddl::Ddl;
 
 impl Ddl<'_> {
-    pub(crate) fn roles_meant(&mut self, roles: &[RoleName]) -> SqlResult<Vec<u32>> {
+    pub(crate) fn resolve_roles(&mut self, roles: &[RoleName]) -> SqlResult<Vec<u32>> {
         let view = self.view();
-        roles.iter().map(|role| self.ctx.role_meant(&view, role)).collect()
+        roles.iter().map(|role| self.ctx.resolve_role(&view, role)).collect()
     }
 
     pub(crate) async fn grant_role(&mut self, grant: &GrantRole) -> SqlResult<()> {
         let view = self.view();
-        let by = grant.granted_by.as_ref().map(|by| self.ctx.role_meant(&view, by)).transpose()?;
-        let members = self.roles_meant(&grant.roles)?;
+        let by = grant.granted_by.as_ref().map(|by| self.ctx.resolve_role(&view, by)).transpose()?;
+        let members = self.resolve_roles(&grant.roles)?;
         for name in &grant.granted {
             let view = self.view();
             let oid = self.ctx.role_named(&view, name)?;
@@ -31,7 +31,7 @@ impl Ddl<'_> {
     }
 
     /// Fails with 42501 unless the current role may grant or revoke membership in `role`.
-    fn may_give_role(&mut self, role: &RoleInfo) -> SqlResult<()> {
+    fn check_role_admin(&mut self, role: &RoleInfo) -> SqlResult<()> {
         let own = self.ctx.role();
         if self.is_superuser() {
             return Ok(());
@@ -39,7 +39,7 @@ impl Ddl<'_> {
         if role.superuser {
             return Err(denied("must be superuser to alter superusers"));
         }
-        if self.makes_roles() || self.view().gives_role(own, role.oid) {
+        if self.has_createrole() || self.view().gives_role(own, role.oid) {
             return Ok(());
         }
         Err(denied(format!("must have admin option on role \"{}\"", role.name)))
@@ -56,7 +56,7 @@ impl Ddl<'_> {
         if members.is_empty() {
             return Ok(());
         }
-        self.may_give_role(role)?;
+        self.check_role_admin(role)?;
         if role.oid == DATABASE_OWNER {
             return Err(SqlError::internal(format!("role \"{}\" cannot have explicit members", role.name)));
         }
@@ -67,7 +67,7 @@ impl Ddl<'_> {
         }
         for member in members {
             let view = self.view();
-            let shown = self.ctx.role_shown(&view, *member);
+            let shown = self.ctx.role_display_name(&view, *member);
             if *member == DATABASE_OWNER {
                 return Err(SqlError::internal(format!("role \"{shown}\" cannot be a member of any role")));
             }
@@ -96,11 +96,11 @@ impl Ddl<'_> {
         if members.is_empty() {
             return Ok(());
         }
-        self.may_give_role(role)?;
+        self.check_role_admin(role)?;
         for member in members {
             let view = self.view();
             let Some(known) = view.membership(role.oid, *member) else {
-                let shown = self.ctx.role_shown(&view, *member);
+                let shown = self.ctx.role_display_name(&view, *member);
                 let message = format!("role \"{shown}\" is not a member of role \"{}\"", role.name);
                 self.notices.push(Notice::warning(message));
                 continue;

@@ -3,13 +3,15 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use sextant_catalog::{Acl, CatalogView, Commented, DefaultPlace, Kind, Names, Relation, SUPERUSER};
-use sextant_executor::large_objects;
-use sextant_executor::large_objects::Object;
-use sextant_parser::ast::{
-    At, Drop, DropOwned, ObjectKind, ObjectName, ObjectReference, ReassignOwned, RoleName,
+use sextant_catalog::{
+    Acl, AclObjectKind, CatalogSnapshot, DefaultAclKey, NameResolver, ObjectAddress, Relation, SUPERUSER,
 };
-use sextant_query::expr::Wish;
+use sextant_executor::large_objects;
+use sextant_executor::large_objects::LargeObjectMetadata;
+use sextant_parser::ast::{
+    Drop, DropOwned, ObjectKind, ObjectName, ObjectReference, ReassignOwned, RoleName, SourcePosition,
+};
+use sextant_query::expr::LargeObjectOp;
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Isolation;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
@@ -20,13 +22,13 @@ use crate::ddl::Ddl;
 const SHOWN_MAX: usize = 100;
 
 /// Describes the objects that a role owns or has privileges on, in OID order.
-fn dependents(ctx: &SessionContext, view: &CatalogView, role: u32) -> Vec<(u32, i32, String)> {
+fn dependents(ctx: &SessionContext, view: &CatalogSnapshot, role: u32) -> Vec<(u32, i32, String)> {
     let mut found: Vec<(u32, i32, String)> = Vec::new();
     for on in owned(view, role) {
-        found.push((on.place().1, 0, format!("owner of {}", described(ctx, view, on))));
+        found.push((on.object_key().1, 0, format!("owner of {}", described(ctx, view, on))));
     }
-    for (place, _) in view.acls().filter(|(_, acl)| acl.names(role)) {
-        let on = Commented::of_place(*place).filter(|on| view.owner_of(*on) != role);
+    for (place, _) in view.acls().filter(|(_, acl)| acl.mentions_role(role)) {
+        let on = ObjectAddress::from_object_key(*place).filter(|on| view.owner_of(*on) != role);
         let shown = on.filter(|on| is_there(view, *on)).map(|on| described(ctx, view, on));
         found.extend(shown.map(|shown| (place.1, place.2, format!("privileges for {shown}"))));
     }
@@ -34,41 +36,43 @@ fn dependents(ctx: &SessionContext, view: &CatalogView, role: u32) -> Vec<(u32, 
         let shown = described_default(ctx, view, place);
         if place.0 == role {
             found.push((u32::MAX, 0, format!("owner of {shown}")));
-        } else if acl.names(role) {
+        } else if acl.mentions_role(role) {
             found.push((u32::MAX, 1, format!("privileges for {shown}")));
         }
     }
     for policy in view.policies().filter(|policy| policy.roles.contains(&role)) {
-        found.push((policy.oid, 0, format!("target of {}", view.policy_shown(policy))));
+        found.push((policy.oid, 0, format!("target of {}", view.describe_policy(policy))));
     }
     found.sort();
     found
 }
 
 /// Counts the objects in another database that depend on a role, excluding objects shared by all databases.
-fn count_elsewhere(view: &CatalogView, role: u32) -> usize {
-    let own = |place: &(u32, u32, i32)| !matches!(Commented::of_place(*place), Some(Commented::Database(_)));
-    let owned = owned(view, role).into_iter().filter(|on| own(&on.place())).count();
-    let given = view.acls().filter(|(place, acl)| own(place) && acl.names(role)).count();
-    let later = view.default_acls().filter(|((of, ..), acl)| *of == role || acl.names(role)).count();
+fn count_elsewhere(view: &CatalogSnapshot, role: u32) -> usize {
+    let own = |place: &(u32, u32, i32)| {
+        !matches!(ObjectAddress::from_object_key(*place), Some(ObjectAddress::Database(_)))
+    };
+    let owned = owned(view, role).into_iter().filter(|on| own(&on.object_key())).count();
+    let given = view.acls().filter(|(place, acl)| own(place) && acl.mentions_role(role)).count();
+    let later = view.default_acls().filter(|((of, ..), acl)| *of == role || acl.mentions_role(role)).count();
     owned + given + later + view.policies().filter(|policy| policy.roles.contains(&role)).count()
 }
 
 /// Returns the large objects in a database that a role owns or has privileges on.
-async fn large_objects_of(db: &Arc<OpenDatabase>, role: u32) -> SqlResult<Vec<Object>> {
+async fn large_objects_of(db: &Arc<OpenDatabase>, role: u32) -> SqlResult<Vec<LargeObjectMetadata>> {
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
-    large_objects::owned(&db.catalog.view(None), txn.snapshot(), role).await
+    large_objects::referencing_role(&db.catalog.view(None), txn.snapshot(), role).await
 }
 
 /// Fails with 2BP01 if the role owns objects or has privileges on objects in any database.
 pub(crate) async fn refuse_role_in_use(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
-    view: &CatalogView,
+    view: &CatalogSnapshot,
     role: u32,
 ) -> SqlResult<()> {
-    let name = ctx.role_shown(view, role);
+    let name = ctx.role_display_name(view, role);
     let mut lines: Vec<String> = dependents(ctx, view, role).into_iter().map(|(.., line)| line).collect();
     let objects = large_objects_of(db, role).await?;
     lines.extend(objects.iter().map(|object| {
@@ -76,7 +80,7 @@ pub(crate) async fn refuse_role_in_use(
         format!("{how} large object {}", object.oid)
     }));
     for other in view.databases().filter(|other| other.oid != view.own_database()) {
-        let other_db = db.beside(other).await?;
+        let other_db = db.open_sibling(other).await?;
         let there = other_db.catalog.view(None);
         match count_elsewhere(&there, role) + large_objects_of(&other_db, role).await?.len() {
             0 => {}
@@ -97,9 +101,9 @@ pub(crate) async fn refuse_role_in_use(
 }
 
 /// Returns false if `on` is a column that was dropped, or whose relation was dropped.
-fn is_there(view: &CatalogView, on: Commented) -> bool {
+fn is_there(view: &CatalogSnapshot, on: ObjectAddress) -> bool {
     match on {
-        Commented::Relation(oid, column) if column > 0 => match view.relation(oid) {
+        ObjectAddress::Relation(oid, column) if column > 0 => match view.relation(oid) {
             Some(Relation::Table(table)) => {
                 table.columns.get(column as usize - 1).is_some_and(|column| !column.dropped)
             }
@@ -110,37 +114,37 @@ fn is_there(view: &CatalogView, on: Commented) -> bool {
 }
 
 /// Describes an object for messages, such as `table t`, `column a of table s.t` or `function f(integer)`.
-fn described(ctx: &SessionContext, view: &CatalogView, on: Commented) -> String {
-    let names = Names::new(Some(view), &ctx.session().search_path);
-    let (word, plain) = view.called(on);
+fn described(ctx: &SessionContext, view: &CatalogSnapshot, on: ObjectAddress) -> String {
+    let names = NameResolver::new(Some(view), &ctx.session().search_path);
+    let (word, plain) = view.kind_and_name(on);
     let name = |ty: SqlType, oid: u32| names.object_name(ty, oid).unwrap_or_else(|| plain.clone());
     match on {
-        Commented::Relation(oid, 0) => format!("{word} {}", name(SqlType::REGCLASS, oid)),
-        Commented::Relation(oid, column) => {
+        ObjectAddress::Relation(oid, 0) => format!("{word} {}", name(SqlType::REGCLASS, oid)),
+        ObjectAddress::Relation(oid, column) => {
             let columns = view.relation(oid).map_or(&[][..], Relation::columns);
             let column = columns.get(column as usize - 1).map_or("", |column| &column.name);
             format!("column {column} of {word} {}", name(SqlType::REGCLASS, oid))
         }
-        Commented::Type(oid) => format!("{word} {}", name(SqlType::REGTYPE, oid)),
-        Commented::Routine(oid) => format!("{word} {}", name(SqlType::REGPROCEDURE, oid)),
-        Commented::Database(oid) => format!("{word} {}", ctx.database_name(view, oid)),
+        ObjectAddress::Type(oid) => format!("{word} {}", name(SqlType::REGTYPE, oid)),
+        ObjectAddress::Routine(oid) => format!("{word} {}", name(SqlType::REGPROCEDURE, oid)),
+        ObjectAddress::Database(oid) => format!("{word} {}", ctx.database_name(view, oid)),
         _ => format!("{word} {plain}"),
     }
 }
 
 fn described_default(
     ctx: &SessionContext,
-    view: &CatalogView,
-    (role, schema, kind): &DefaultPlace,
+    view: &CatalogSnapshot,
+    (role, schema, kind): &DefaultAclKey,
 ) -> String {
     let what = match kind {
-        Kind::Table => "relations",
-        Kind::Sequence => "sequences",
-        Kind::Routine => "functions",
-        Kind::Schema => "schemas",
+        AclObjectKind::Table => "relations",
+        AclObjectKind::Sequence => "sequences",
+        AclObjectKind::Routine => "functions",
+        AclObjectKind::Schema => "schemas",
         _ => "types",
     };
-    let role = ctx.role_shown(view, *role);
+    let role = ctx.role_display_name(view, *role);
     let shown = format!("default privileges on new {what} belonging to role {role}");
     match view.namespace_name(*schema) {
         Some(schema) => format!("{shown} in schema {schema}"),
@@ -151,7 +155,7 @@ fn described_default(
 impl Ddl<'_> {
     /// Resolves the listed roles and checks that the current role has the privileges of each.
     fn owners(&mut self, roles: &[RoleName], verb: &str) -> SqlResult<Vec<u32>> {
-        let owners = self.roles_meant(roles)?;
+        let owners = self.resolve_roles(roles)?;
         let view = self.view();
         if owners.iter().any(|owner| !view.inherits(self.ctx.role(), *owner)) {
             let message = format!("permission denied to {verb} objects");
@@ -161,10 +165,10 @@ impl Ddl<'_> {
     }
 
     /// Returns the large objects that a role owns.
-    async fn objects_of(&mut self, owner: u32) -> SqlResult<Vec<Object>> {
+    async fn objects_of(&mut self, owner: u32) -> SqlResult<Vec<LargeObjectMetadata>> {
         let (view, newest) = (self.view(), self.txn.newest());
         let mut found = Vec::new();
-        for object in large_objects::owned(&view, newest.clone(), owner).await? {
+        for object in large_objects::referencing_role(&view, newest.clone(), owner).await? {
             if object.owner == owner {
                 found.push(large_objects::find(&view, &newest, object.oid).await?);
             }
@@ -178,7 +182,7 @@ impl Ddl<'_> {
             return Ok(());
         }
         let view = self.view();
-        let name = self.ctx.role_shown(&view, owner);
+        let name = self.ctx.role_display_name(&view, owner);
         let message = format!(
             "cannot {doing} objects owned by role {name} because they are required by the database system"
         );
@@ -195,7 +199,7 @@ impl Ddl<'_> {
                 self.db.catalog.set_owner(self.txn, on, new).await?;
             }
             for object in self.objects_of(owner).await? {
-                self.put_owner(object, new).await?;
+                self.store_large_object_owner(object, new).await?;
             }
         }
         Ok(())
@@ -205,29 +209,29 @@ impl Ddl<'_> {
         let owners = self.owners(&drop.roles, "drop")?;
         for owner in &owners {
             self.refuse_system_owner(*owner, "drop")?;
-            self.take_from(*owner).await?;
+            self.revoke_all_from_role(*owner).await?;
             for object in self.objects_of(*owner).await? {
-                large_objects::run(Wish::Unlink(object.oid), self.db, self.ctx, self.txn).await?;
+                large_objects::run(LargeObjectOp::Unlink(object.oid), self.db, self.ctx, self.txn).await?;
             }
         }
         let view = self.view();
-        let mut all: Vec<Commented> = owners.iter().flat_map(|owner| owned(&view, *owner)).collect();
-        all.sort_by_key(|on| Reverse(on.place().1));
+        let mut all: Vec<ObjectAddress> = owners.iter().flat_map(|owner| owned(&view, *owner)).collect();
+        all.sort_by_key(|on| Reverse(on.object_key().1));
         self.drop_relations(&all, drop.cascade).await?;
         for on in all {
             let view = self.view();
             match on {
-                Commented::Routine(oid) => {
+                ObjectAddress::Routine(oid) => {
                     if let Some(routine) = view.routine(oid).cloned() {
                         self.drop_routine(&routine, drop.cascade).await?;
                     }
                 }
-                Commented::Type(oid) => {
+                ObjectAddress::Type(oid) => {
                     if let Some(info) = view.type_info(oid).cloned() {
                         self.drop_type(&info, drop.cascade).await?;
                     }
                 }
-                Commented::Schema(oid) => {
+                ObjectAddress::Schema(oid) => {
                     if let Some(schema) = view.namespace_name(oid).map(str::to_owned) {
                         self.drop_schema(&schema, drop.cascade).await?;
                     }
@@ -240,7 +244,7 @@ impl Ddl<'_> {
 
     /// Drops views before the relations they read. Drops all tables in one statement, because their foreign keys may reference
     /// each other.
-    async fn drop_relations(&mut self, all: &[Commented], cascade: bool) -> SqlResult<()> {
+    async fn drop_relations(&mut self, all: &[ObjectAddress], cascade: bool) -> SqlResult<()> {
         for kind in [ObjectKind::View, ObjectKind::MaterializedView, ObjectKind::Table, ObjectKind::Sequence]
         {
             let view = self.view();
@@ -254,13 +258,16 @@ impl Ddl<'_> {
                 Relation::Index(_) => false,
             };
             let relations = all.iter().filter_map(|on| match on {
-                Commented::Relation(oid, _) => view.relation(*oid),
+                ObjectAddress::Relation(oid, _) => view.relation(*oid),
                 _ => None,
             });
             let named = |relation: &Relation| {
                 let (schema, name) = relation.name();
                 let schema = view.namespace_name(schema).unwrap_or_default().to_owned();
-                ObjectReference::Name(ObjectName { parts: vec![schema, name.to_owned()], at: At(0) })
+                ObjectReference::Name(ObjectName {
+                    parts: vec![schema, name.to_owned()],
+                    at: SourcePosition(0),
+                })
             };
             let objects: Vec<ObjectReference> = relations.filter(is_wanted).map(named).collect();
             if !objects.is_empty() {
@@ -275,12 +282,12 @@ impl Ddl<'_> {
     }
 
     /// Revokes all privileges granted to a role, and removes the role's default privileges.
-    async fn take_from(&mut self, role: u32) -> SqlResult<()> {
-        self.release_role(role).await?;
+    async fn revoke_all_from_role(&mut self, role: u32) -> SqlResult<()> {
+        self.remove_role_from_policies(role).await?;
         let view = self.view();
         let inherits = |role: u32, of: u32| view.inherits(role, of);
-        for (place, acl) in view.acls().filter(|(_, acl)| acl.names(role)) {
-            let Some(on) = Commented::of_place(*place) else { continue };
+        for (place, acl) in view.acls().filter(|(_, acl)| acl.mentions_role(role)) {
+            let Some(on) = ObjectAddress::from_object_key(*place) else { continue };
             let owner = view.owner_of(on);
             if owner == role {
                 continue;
@@ -292,7 +299,7 @@ impl Ddl<'_> {
         for (place, acl) in view.default_acls() {
             if place.0 == role {
                 self.db.catalog.set_default_acl(self.txn, *place, None).await?;
-            } else if acl.names(role) {
+            } else if acl.mentions_role(role) {
                 let acl = acl.without_role(role, place.0, &inherits)?;
                 let acl = Some(acl).filter(|acl| place.1 == 0 || *acl != Acl::default());
                 self.db.catalog.set_default_acl(self.txn, *place, acl).await?;
@@ -303,10 +310,10 @@ impl Ddl<'_> {
 }
 
 /// Returns the objects that a role owns, oldest first.
-fn owned(view: &CatalogView, role: u32) -> Vec<Commented> {
+fn owned(view: &CatalogSnapshot, role: u32) -> Vec<ObjectAddress> {
     let own = view.owners().filter(|(_, owner)| *owner == role);
-    let mut all: Vec<Commented> =
-        own.filter_map(|((class, oid), _)| Commented::of_place((class, oid, 0))).collect();
-    all.sort_by_key(|on| on.place().1);
+    let mut all: Vec<ObjectAddress> =
+        own.filter_map(|((class, oid), _)| ObjectAddress::from_object_key((class, oid, 0))).collect();
+    all.sort_by_key(|on| on.object_key().1);
     all
 }

@@ -1,6 +1,6 @@
 //! The ALTER ... OWNER TO statements.
 
-use sextant_catalog::{Commented, Relation, Rights, undefined_collation};
+use sextant_catalog::{ObjectAddress, PrivilegeSet, Relation, undefined_collation};
 use sextant_parser::ast::{ObjectKind, ObjectName, ObjectReference, RoleName, SetOwner};
 use sextant_query::Notice;
 use sextant_query::bind::{find_type, undefined_table, undefined_type};
@@ -15,23 +15,23 @@ impl Ddl<'_> {
     /// Executes ALTER ... OWNER TO and returns the command tag.
     pub(crate) async fn set_owner(&mut self, set: &SetOwner) -> SqlResult<&'static str> {
         if set.kind == ObjectKind::Database {
-            return self.give_database(set).await.map(|()| "ALTER DATABASE");
+            return self.set_database_owner(set).await.map(|()| "ALTER DATABASE");
         }
         if set.kind == ObjectKind::LargeObject {
-            return self.give_large_object(set).await.map(|()| "ALTER LARGE OBJECT");
+            return self.alter_large_object_owner(set).await.map(|()| "ALTER LARGE OBJECT");
         }
         if set.kind == ObjectKind::Statistics {
-            return self.give_statistics(set).map(|()| "ALTER STATISTICS");
+            return self.set_statistics_owner(set).map(|()| "ALTER STATISTICS");
         }
         let tag = tag(set.kind)?;
         let routine = match &set.object {
-            ObjectReference::Function(signature) => Some(self.routine_there(set.kind, signature)?),
-            ObjectReference::Operator(signature) => Some(self.operator_there(signature)?),
+            ObjectReference::Function(signature) => Some(self.require_owned_routine(set.kind, signature)?),
+            ObjectReference::Operator(signature) => Some(self.require_owned_operator(signature)?),
             _ => None,
         };
         if let Some(routine) = routine {
-            let on = Commented::Routine(routine.oid);
-            self.give(on, &set.owner, Some(routine.namespace)).await?;
+            let on = ObjectAddress::Routine(routine.oid);
+            self.set_object_owner(on, &set.owner, Some(routine.namespace)).await?;
             return Ok(tag);
         }
         let name = name_of(&set.object)?;
@@ -39,21 +39,23 @@ impl Ddl<'_> {
             ObjectKind::Schema => {
                 let schema =
                     self.view().namespace(name.name()).ok_or_else(|| undefined_schema(name.name()))?;
-                self.give(Commented::Schema(schema), &set.owner, None).await?;
+                self.set_object_owner(ObjectAddress::Schema(schema), &set.owner, None).await?;
             }
             ObjectKind::Type | ObjectKind::Domain => {
                 let info = find_type(&self.view(), self.ctx, name.schema(), name.name())?;
                 let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
-                self.give(Commented::Type(info.oid), &set.owner, Some(info.namespace)).await?;
+                self.set_object_owner(ObjectAddress::Type(info.oid), &set.owner, Some(info.namespace))
+                    .await?;
             }
-            ObjectKind::EventTrigger => self.give_event_trigger(name.name(), &set.owner).await?,
+            ObjectKind::EventTrigger => self.set_event_trigger_owner(name.name(), &set.owner).await?,
             ObjectKind::Collation => {
                 let found = self.own_collation(name)?.ok_or_else(|| undefined_collation(name.name()))?;
-                self.give(Commented::Collation(found.oid), &set.owner, Some(found.namespace)).await?;
+                self.set_object_owner(ObjectAddress::Collation(found.oid), &set.owner, Some(found.namespace))
+                    .await?;
             }
             kind => {
-                if let Some(relation) = self.meant(kind, name, set.if_exists)? {
-                    self.give_relation(&relation, name, &set.owner).await?;
+                if let Some(relation) = self.resolve_relation(kind, name, set.if_exists)? {
+                    self.set_relation_owner(&relation, name, &set.owner).await?;
                 }
             }
         }
@@ -61,28 +63,28 @@ impl Ddl<'_> {
     }
 
     /// Accepts only the table's owner as the owner of a statistics object, which is what dumps specify.
-    fn give_statistics(&mut self, set: &SetOwner) -> SqlResult<()> {
+    fn set_statistics_owner(&mut self, set: &SetOwner) -> SqlResult<()> {
         let found = self.statistics_named(name_of(&set.object)?)?;
         let Some(found) = found else { return Err(self.missing(set.kind, &set.object)?) };
         let view = self.view();
-        match self.role(&set.owner)? == view.owner_of(Commented::Relation(found.table.oid, 0)) {
+        match self.role(&set.owner)? == view.owner_of(ObjectAddress::Relation(found.table.oid, 0)) {
             true => Ok(()),
             false => Err(SqlError::unsupported("a statistics object owner other than the table's owner")),
         }
     }
 
-    async fn give_database(&mut self, set: &SetOwner) -> SqlResult<()> {
-        let on = Commented::Database(self.database_named(name_of(&set.object)?.name())?);
+    async fn set_database_owner(&mut self, set: &SetOwner) -> SqlResult<()> {
+        let on = ObjectAddress::Database(self.database_named(name_of(&set.object)?.name())?);
         self.must_own(on)?;
-        if !self.creates_databases() {
+        if !self.has_createdb() {
             let message = "permission denied to change owner of database";
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
-        self.give(on, &set.owner, None).await
+        self.set_object_owner(on, &set.owner, None).await
     }
 
     /// Changes the owner of a relation. A table's indexes and owned sequences follow the table.
-    pub(crate) async fn give_relation(
+    pub(crate) async fn set_relation_owner(
         &mut self,
         relation: &Relation,
         name: &ObjectName,
@@ -111,28 +113,33 @@ impl Ddl<'_> {
         self.lock_oid(oid, TableLock::AccessExclusive).await?;
         // The name may now refer to another relation, or to none.
         self.find(name)?.filter(|now| now.oid() == oid).ok_or_else(|| undefined_table(name))?;
-        self.give(Commented::Relation(oid, 0), owner, Some(relation.name().0)).await?;
+        self.set_object_owner(ObjectAddress::Relation(oid, 0), owner, Some(relation.name().0)).await?;
         let new = self.role(owner)?;
         let view = self.view();
         let own = view.relations().filter(
             |other| matches!(other, Relation::Sequence(s) if s.owner.is_some_and(|(table, _)| table == oid)),
         );
         for sequence in own {
-            self.db.catalog.set_owner(self.txn, Commented::Relation(sequence.oid(), 0), new).await?;
+            self.db.catalog.set_owner(self.txn, ObjectAddress::Relation(sequence.oid(), 0), new).await?;
         }
         Ok(())
     }
 
     /// Changes the owner of an object. Naming the current owner always succeeds, because dumps do that for every object.
-    async fn give(&mut self, on: Commented, owner: &RoleName, schema: Option<u32>) -> SqlResult<()> {
+    async fn set_object_owner(
+        &mut self,
+        on: ObjectAddress,
+        owner: &RoleName,
+        schema: Option<u32>,
+    ) -> SqlResult<()> {
         let owner = self.role(owner)?;
         if self.view().owner_of(on) == owner {
             return Ok(());
         }
         self.must_own(on)?;
-        self.may_give_to(owner, schema)?;
-        if matches!(on, Commented::Schema(_)) {
-            self.must_have(self.db.catalog.this_database(), Rights::CREATE)?;
+        self.check_new_owner(owner, schema)?;
+        if matches!(on, ObjectAddress::Schema(_)) {
+            self.require_privilege(self.db.catalog.this_database(), PrivilegeSet::CREATE)?;
         }
         self.db.catalog.set_owner(self.txn, on, owner).await
     }

@@ -2,7 +2,7 @@
 
 use std::mem::discriminant;
 
-use sextant_catalog::{Commented, Object, RoleInfo};
+use sextant_catalog::{DependencyTarget, ObjectAddress, RoleInfo};
 use sextant_parser::ast::{AlterRole, CreateRole, DropRole, RoleName, RoleOption};
 use sextant_query::Notice;
 use sextant_values::password::{SALT_BYTES, Verifier};
@@ -63,15 +63,15 @@ impl Ddl<'_> {
     }
 
     /// Whether the current role is a superuser or has the CREATEROLE attribute.
-    pub(crate) fn makes_roles(&mut self) -> bool {
+    pub(crate) fn has_createrole(&mut self) -> bool {
         let (view, own) = (self.view(), self.ctx.role());
         view.is_superuser(own) || view.role(own).is_some_and(|role| role.create_role)
     }
 
     /// Returns the current definition of a role named in a statement, or fails if it does not exist.
-    pub(crate) fn role_there(&mut self, role: &RoleName) -> SqlResult<RoleInfo> {
+    pub(crate) fn require_role(&mut self, role: &RoleName) -> SqlResult<RoleInfo> {
         let view = self.view();
-        let oid = self.ctx.role_meant(&view, role)?;
+        let oid = self.ctx.resolve_role(&view, role)?;
         let role = view.role(oid).ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("role with OID {oid} does not exist"))
         })?;
@@ -96,7 +96,7 @@ impl Ddl<'_> {
     }
 
     /// Applies one option to a role's attributes. Membership options are ignored here.
-    fn describe_role(&mut self, role: &mut RoleInfo, option: &RoleOption) -> SqlResult<()> {
+    fn apply_role_option(&mut self, role: &mut RoleInfo, option: &RoleOption) -> SqlResult<()> {
         match option {
             RoleOption::Superuser(on) => role.superuser = *on,
             RoleOption::CreateDatabase(on) => role.create_db = *on,
@@ -133,14 +133,14 @@ impl Ddl<'_> {
         refuse_twice(&create.options)?;
         let mut new = RoleInfo { can_login: create.user, ..RoleInfo::new(0, &create.name) };
         for option in &create.options {
-            self.describe_role(&mut new, option)?;
+            self.apply_role_option(&mut new, option)?;
         }
         let lacking = match &new {
             _ if self.is_superuser() => None,
             new if new.superuser => Some("must be superuser to create superusers"),
             new if new.replication => Some("must be superuser to create replication users"),
             new if new.bypass_rls => Some("must be superuser to create bypassrls users"),
-            _ if !self.makes_roles() => Some("permission denied to create role"),
+            _ if !self.has_createrole() => Some("permission denied to create role"),
             _ => None,
         };
         lacking.map_or(Ok(()), |message| Err(denied(message)))?;
@@ -151,16 +151,16 @@ impl Ddl<'_> {
             match option {
                 RoleOption::InRole(roles) => {
                     for role in roles {
-                        let role = self.role_there(role)?;
+                        let role = self.require_role(role)?;
                         self.add_members(&role, &[new.oid], false, None).await?;
                     }
                 }
                 RoleOption::Members(members) => {
-                    let members = self.roles_meant(members)?;
+                    let members = self.resolve_roles(members)?;
                     self.add_members(&new, &members, false, None).await?;
                 }
                 RoleOption::Admins(members) => {
-                    let members = self.roles_meant(members)?;
+                    let members = self.resolve_roles(members)?;
                     self.add_members(&new, &members, true, None).await?;
                 }
                 _ => {}
@@ -181,11 +181,11 @@ impl Ddl<'_> {
     pub(crate) async fn alter_role(&mut self, alter: &AlterRole) -> SqlResult<()> {
         refuse_system_role(&alter.role)?;
         refuse_twice(&alter.options)?;
-        let old = self.role_there(&alter.role)?;
+        let old = self.require_role(&alter.role)?;
         self.may_alter_role(&old, &alter.options)?;
         let mut new = old.clone();
         for option in &alter.options {
-            self.describe_role(&mut new, option)?;
+            self.apply_role_option(&mut new, option)?;
         }
         if new != old {
             self.db.catalog.alter_role(self.txn, new.clone()).await?;
@@ -193,11 +193,11 @@ impl Ddl<'_> {
         for option in &alter.options {
             match option {
                 RoleOption::Members(members) => {
-                    let members = self.roles_meant(members)?;
+                    let members = self.resolve_roles(members)?;
                     self.add_members(&new, &members, false, None).await?;
                 }
                 RoleOption::RemoveMembers(members) => {
-                    let members = self.roles_meant(members)?;
+                    let members = self.resolve_roles(members)?;
                     self.remove_members(&new, &members, false).await?;
                 }
                 _ => {}
@@ -226,11 +226,11 @@ impl Ddl<'_> {
         let is_own_password = role.oid == self.ctx.role()
             && !options.is_empty()
             && options.iter().all(|option| matches!(option, RoleOption::Password(_)));
-        if is_own_password || self.makes_roles() { Ok(()) } else { Err(denied("permission denied")) }
+        if is_own_password || self.has_createrole() { Ok(()) } else { Err(denied("permission denied")) }
     }
 
     pub(crate) async fn drop_role(&mut self, drop: &DropRole) -> SqlResult<()> {
-        if !self.makes_roles() {
+        if !self.has_createrole() {
             return Err(denied("permission denied to drop role"));
         }
         for role in &drop.roles {
@@ -241,7 +241,7 @@ impl Ddl<'_> {
             let view = self.view();
             let Some(role) = view.role_named(name) else {
                 let message = format!("role \"{name}\" does not exist");
-                self.skip_or(SqlError::new(sqlstate::UNDEFINED_OBJECT, message), drop.if_exists)?;
+                self.skip_or_fail(SqlError::new(sqlstate::UNDEFINED_OBJECT, message), drop.if_exists)?;
                 continue;
             };
             let session = self.ctx.session();
@@ -258,7 +258,7 @@ impl Ddl<'_> {
                     format!("cannot drop role {name} because it is required by the database system");
                 return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message));
             }
-            self.lock_to_remove(Object::Role(role.oid)).await?;
+            self.lock_to_remove(DependencyTarget::Role(role.oid)).await?;
             refuse_role_in_use(self.db, self.ctx, &view, role.oid).await?;
             self.db.catalog.drop_role(self.txn, role.oid).await?;
         }
@@ -284,7 +284,7 @@ impl Ddl<'_> {
         if role.superuser && !self.is_superuser() {
             return Err(denied("must be superuser to rename superusers"));
         }
-        if !self.makes_roles() {
+        if !self.has_createrole() {
             return Err(denied("permission denied to rename role"));
         }
         let mut new = RoleInfo { name: to.to_owned(), ..RoleInfo::clone(role) };
@@ -297,15 +297,15 @@ impl Ddl<'_> {
     }
 
     /// Resolves the target of COMMENT ON ROLE and checks permissions.
-    pub(crate) fn role_commented(&mut self, name: &str) -> SqlResult<Commented> {
+    pub(crate) fn role_commented(&mut self, name: &str) -> SqlResult<ObjectAddress> {
         let view = self.view();
         let role = self.ctx.role_named(&view, name)?;
         if view.is_superuser(role) && !self.is_superuser() {
             return Err(denied("must be superuser"));
         }
-        if !self.makes_roles() {
+        if !self.has_createrole() {
             return Err(denied("must have CREATEROLE privilege"));
         }
-        Ok(Commented::Role(role))
+        Ok(ObjectAddress::Role(role))
     }
 }

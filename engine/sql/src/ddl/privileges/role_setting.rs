@@ -1,6 +1,6 @@
 //! ALTER ROLE and ALTER DATABASE with SET and RESET, which define the initial settings of new sessions.
 
-use sextant_catalog::SettingsPlace;
+use sextant_catalog::RoleSettingsKey;
 use sextant_parser::ast::{AlterRoleSet, SetValue, SetVariable};
 use sextant_query::database::sessions::undefined_database;
 use sextant_query::parse::setting_value;
@@ -22,11 +22,11 @@ impl Ddl<'_> {
         let role = match &alter.role {
             Some(role) => {
                 refuse_system_role(role)?;
-                let role = self.role_there(role)?;
+                let role = self.require_role(role)?;
                 if role.superuser && !self.is_superuser() {
                     return Err(denied("must be superuser to alter superusers"));
                 }
-                if role.oid != self.ctx.role() && !self.makes_roles() {
+                if role.oid != self.ctx.role() && !self.has_createrole() {
                     return Err(denied("permission denied"));
                 }
                 role.oid
@@ -46,7 +46,7 @@ impl Ddl<'_> {
     /// Sets or resets one setting for a combination of database and role. Resets all of its settings if `to` is `None`.
     pub(crate) async fn change_settings(
         &mut self,
-        place: SettingsPlace,
+        place: RoleSettingsKey,
         to: Option<&SetVariable>,
     ) -> SqlResult<()> {
         let mut all = self.view().role_settings(place).to_vec();

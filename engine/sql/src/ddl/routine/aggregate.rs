@@ -1,7 +1,8 @@
 //! The CREATE AGGREGATE statement.
 
 use sextant_catalog::{
-    AggregateInfo, Body, CacheSlot, DeclaredType, Language, Parameter, RoutineInfo, Steps, Way, identifiers,
+    AggregateFunctions, AggregateInfo, CacheSlot, DeclaredType, Language, Parameter, ParameterMode,
+    RoutineBody, RoutineInfo, identifiers,
 };
 use sextant_parser::ast::{AggregateParameters, CreateAggregate, ObjectName, OptionValue, TypeName};
 use sextant_query::Notice;
@@ -9,7 +10,7 @@ use sextant_query::bind::is_polymorphic;
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, sqlstate};
 
-use super::definition::{Found, example, is_alike, name_of, type_of};
+use super::definition::{SupportFunction, is_binary_coercible, name_of, representative_type, type_of};
 use super::invalid;
 use crate::ddl::Ddl;
 
@@ -43,9 +44,9 @@ const KNOWN: &[&str] = &[
 ];
 
 /// Accessors for the options of a CREATE AGGREGATE statement.
-struct Said<'a>(&'a CreateAggregate);
+struct AggregateOptions<'a>(&'a CreateAggregate);
 
-impl<'a> Said<'a> {
+impl<'a> AggregateOptions<'a> {
     fn value(&self, name: &str) -> Option<&'a OptionValue> {
         let old = format!("{name}1");
         let found = self.0.options.iter().rfind(|option| option.name == name || option.name == old);
@@ -127,16 +128,16 @@ impl<'a> Said<'a> {
 
 impl Ddl<'_> {
     pub(crate) async fn create_aggregate(&mut self, create: &CreateAggregate) -> SqlResult<()> {
-        let (namespace, name) = self.place(&create.name)?;
+        let (namespace, name) = self.creation_namespace(&create.name)?;
         for option in create.options.iter().filter(|option| !KNOWN.contains(&option.name.as_str())) {
             let message = format!("aggregate attribute \"{}\" not recognized", option.name);
             self.notices.push(Notice { severity: "WARNING", fields: SqlError::syntax(message) });
         }
-        let said = Said(create);
+        let said = AggregateOptions(create);
         said.check()?;
         let parameters = self.aggregate_inputs(create, &said)?;
         let inputs: Vec<SqlType> = parameters.iter().map(|parameter| parameter.of.ty).collect();
-        let is_variadic = parameters.iter().any(|parameter| parameter.way == Way::Variadic);
+        let is_variadic = parameters.iter().any(|parameter| parameter.way == ParameterMode::Variadic);
         let direct = match &create.parameters {
             AggregateParameters::List(direct, Some(_)) => Some((direct.len(), said.flag("hypothetical"))),
             _ if said.flag("hypothetical") => {
@@ -145,12 +146,12 @@ impl Ddl<'_> {
             _ => None,
         };
         let inputs = (&inputs[..], direct.map_or(0, |(count, _)| count));
-        let (plain, result) = self.steps(&said, "", inputs, is_variadic)?;
+        let (plain, result) = self.aggregate_implementation(&said, "", inputs, is_variadic)?;
         let moving = match said.value("mstype") {
             Some(_) => {
-                let (moving, other) = self.steps(&said, "m", inputs, is_variadic)?;
+                let (moving, other) = self.aggregate_implementation(&said, "m", inputs, is_variadic)?;
                 if other.oid != result.oid {
-                    let (other, result) = (self.called(other)?, self.called(result)?);
+                    let (other, result) = (self.declared_type_name(other)?, self.declared_type_name(result)?);
                     return Err(invalid(format!(
                         "moving-aggregate implementation returns type {other}, but plain implementation returns type {result}"
                     )));
@@ -162,8 +163,9 @@ impl Ddl<'_> {
         let state = plain.state;
         let combine = match said.name("combinefunc") {
             Some(function) => {
-                let found = self.function_of(&function, &[example(state.ty); 2], false)?;
-                self.must_give("combine", &function, &found, state)?;
+                let found =
+                    self.resolve_support_function(&function, &[representative_type(state.ty); 2], false)?;
+                self.check_returns_state_type("combine", &function, &found, state)?;
                 Some(found.text)
             }
             None => None,
@@ -199,14 +201,18 @@ impl Ddl<'_> {
             cost: 1.0,
             rows: 0.0,
             settings: Vec::new(),
-            body: Body::Aggregate(Box::new(of)),
+            body: RoutineBody::Aggregate(Box::new(of)),
             program: CacheSlot::default(),
         };
         self.define_routine(new, create.or_replace).await.map(drop)
     }
 
     /// Returns the aggregate's input parameters.
-    fn aggregate_inputs(&mut self, create: &CreateAggregate, said: &Said<'_>) -> SqlResult<Vec<Parameter>> {
+    fn aggregate_inputs(
+        &mut self,
+        create: &CreateAggregate,
+        said: &AggregateOptions<'_>,
+    ) -> SqlResult<Vec<Parameter>> {
         if create.parameters != AggregateParameters::BaseType && said.value("basetype").is_some() {
             return Err(invalid("basetype is redundant with aggregate input type specification"));
         }
@@ -223,27 +229,27 @@ impl Ddl<'_> {
                     return Ok(Vec::new());
                 }
                 let of = self.routine_type(&ty)?;
-                Ok(vec![Parameter { name: None, way: Way::In, of, default: None }])
+                Ok(vec![Parameter { name: None, way: ParameterMode::In, of, default: None }])
             }
         }
     }
 
     /// Resolves the support functions and result type of the plain (`kind` is "") or moving (`kind` is "m") implementation. The
     /// first `direct` arguments are direct arguments, which are constant for a group.
-    fn steps(
+    fn aggregate_implementation(
         &mut self,
-        said: &Said<'_>,
+        said: &AggregateOptions<'_>,
         kind: &str,
         (inputs, direct): (&[SqlType], usize),
         is_variadic: bool,
-    ) -> SqlResult<(Steps, DeclaredType)> {
+    ) -> SqlResult<(AggregateFunctions, DeclaredType)> {
         let option = |name: &str| format!("{kind}{name}");
         let state = match said.type_name(&option("stype")) {
             Some(ty) => self.routine_type(&ty)?,
             None => return Err(invalid("aggregate stype must be specified")),
         };
         if state.ty.class() == TypeClass::Pseudo && !is_polymorphic(state.ty) {
-            let shown = self.called(state)?;
+            let shown = self.declared_type_name(state)?;
             return Err(invalid(format!("aggregate transition data type cannot be {shown}")));
         }
         if is_polymorphic(state.ty) && !inputs.iter().any(|ty| is_polymorphic(*ty)) {
@@ -251,19 +257,20 @@ impl Ddl<'_> {
         }
         let initial = said.text(&option("initcond"));
         if let Some(text) = initial.as_ref().filter(|_| !is_polymorphic(state.ty)) {
-            self.binder()?.state_of(text, state.ty)?;
+            self.binder()?.parse_aggregate_state(text, state.ty)?;
         }
         let with_state = |types: &[SqlType]| -> Vec<SqlType> {
-            [state.ty].iter().chain(types).map(|ty| example(*ty)).collect()
+            [state.ty].iter().chain(types).map(|ty| representative_type(*ty)).collect()
         };
         let all = with_state(&inputs[direct..]);
         let needed = |function: Option<ObjectName>| {
             function.ok_or_else(|| invalid(format!("aggregate {kind}sfunc must be specified")))
         };
         let function = needed(said.name(&option("sfunc")))?;
-        let transition = self.function_of(&function, &all, is_variadic)?;
-        self.must_give("transition", &function, &transition, state)?;
-        let begins_so = |first: &SqlType| is_alike(example(*first), example(state.ty));
+        let transition = self.resolve_support_function(&function, &all, is_variadic)?;
+        self.check_returns_state_type("transition", &function, &transition, state)?;
+        let begins_so =
+            |first: &SqlType| is_binary_coercible(representative_type(*first), representative_type(state.ty));
         if transition.strict && initial.is_none() && !inputs.get(direct).is_some_and(begins_so) {
             return Err(invalid(
                 "must not omit initial value when transition function is strict and transition type is not compatible with input type",
@@ -271,8 +278,8 @@ impl Ddl<'_> {
         }
         let inverse = match said.name(&option("invfunc")).filter(|_| kind == "m") {
             Some(function) => {
-                let inverse = self.function_of(&function, &all, is_variadic)?;
-                self.must_give("inverse transition", &function, &inverse, state)?;
+                let inverse = self.resolve_support_function(&function, &all, is_variadic)?;
+                self.check_returns_state_type("inverse transition", &function, &inverse, state)?;
                 if inverse.strict != transition.strict {
                     return Err(invalid(
                         "strictness of aggregate's forward and inverse transition functions must match",
@@ -286,13 +293,13 @@ impl Ddl<'_> {
         let (finish, result) = match said.name(&option("finalfunc")) {
             Some(function) => {
                 let given = with_state(if sees_types { inputs } else { &inputs[..direct] });
-                let finish = self.function_of(&function, &given, is_variadic && sees_types)?;
+                let finish = self.resolve_support_function(&function, &given, is_variadic && sees_types)?;
                 if finish.strict && sees_types {
                     return Err(invalid("final function with extra arguments must not be declared STRICT"));
                 }
                 let is_open =
                     is_polymorphic(finish.declared.ty) && !inputs.iter().any(|ty| is_polymorphic(*ty));
-                let given = DeclaredType { ty: finish.given, oid: finish.given.oid };
+                let given = DeclaredType { ty: finish.resolved_result, oid: finish.resolved_result.oid };
                 // With no polymorphic input, the state type determines a polymorphic result type.
                 (Some(finish.text), if is_open { given } else { finish.declared })
             }
@@ -303,29 +310,29 @@ impl Ddl<'_> {
         }
         let (transition, modify) = (transition.text, said.modify(&option("finalfunc_modify"))?);
         let space = said.number(&option("sspace"));
-        Ok((Steps { state, initial, transition, inverse, finish, modify, space }, result))
+        Ok((AggregateFunctions { state, initial, transition, inverse, finish, modify, space }, result))
     }
 
     /// Fails with 42804 unless a support function returns the state type.
-    fn must_give(
+    fn check_returns_state_type(
         &mut self,
         what: &str,
         name: &ObjectName,
-        found: &Found,
+        found: &SupportFunction,
         state: DeclaredType,
     ) -> SqlResult<()> {
-        if found.given.oid == example(state.ty).oid {
+        if found.resolved_result.oid == representative_type(state.ty).oid {
             return Ok(());
         }
         let message = format!(
             "return type of {what} function {} is not {}",
-            identifiers::shown(name),
-            self.called(state)?
+            identifiers::display_name(name),
+            self.declared_type_name(state)?
         );
         Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message))
     }
 
-    fn called(&mut self, ty: DeclaredType) -> SqlResult<String> {
-        Ok(self.binder()?.shown(ty.ty))
+    fn declared_type_name(&mut self, ty: DeclaredType) -> SqlResult<String> {
+        Ok(self.binder()?.type_display_name(ty.ty))
     }
 }

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Body, RoutineInfo};
+use sextant_catalog::{RoutineBody, RoutineInfo};
 use sextant_query::bind::Variables;
 use sextant_query::{OpenDatabase, SessionContext, parse};
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlResult, SqlType, TypeClass};
 
 use crate::prepare;
-use crate::routines::{check_result, take_path};
+use crate::routines::{apply_routine_search_path, check_result};
 
 /// Binds the statements of an SQL function, and checks the type of their result.
 pub(crate) async fn check_sql_body(
@@ -20,9 +20,12 @@ pub(crate) async fn check_sql_body(
 ) -> SqlResult<()> {
     let body = &routine.body;
     let statements = match body {
-        Body::Aggregate(_) | Body::Operator(_) | Body::Cast(_) | Body::Rule(_) => Vec::new(),
-        Body::Text(text) => parse(text)?,
-        Body::Statements(texts, _) => {
+        RoutineBody::Aggregate(_)
+        | RoutineBody::Operator(_)
+        | RoutineBody::Cast(_)
+        | RoutineBody::Rule(_) => Vec::new(),
+        RoutineBody::Text(text) => parse(text)?,
+        RoutineBody::Statements(texts, _) => {
             let all = texts.iter().map(|text| parse(text)).collect::<SqlResult<Vec<_>>>()?;
             all.into_iter().flatten().collect()
         }
@@ -35,8 +38,8 @@ pub(crate) async fn check_sql_body(
     let view = db.catalog.view(Some(txn));
     let mut ctx = ctx.clone();
     ctx.set_view(view);
-    if matches!(body, Body::Text(_)) {
-        take_path(&mut ctx, routine);
+    if matches!(body, RoutineBody::Text(_)) {
+        apply_routine_search_path(&mut ctx, routine);
     }
     let variables = Arc::new(Variables::of_arguments(routine, &types, &ctx.names()));
     let mut last = None;

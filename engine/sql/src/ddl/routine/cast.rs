@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    Body, CAST, CacheSlot, CastInfo, Commented, DeclaredType, Language, PG_CATALOG, Parameter, RoutineInfo,
-    Way,
+    CAST_ROUTINE_NAME, CacheSlot, CastInfo, DeclaredType, Language, ObjectAddress, PG_CATALOG, Parameter,
+    ParameterMode, RoutineBody, RoutineInfo,
 };
 use sextant_parser::ast::{CreateCast, Drop, ObjectReference, TypeName};
 use sextant_query::Notice;
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, TypeClass, sqlstate};
 
-use super::definition::is_alike;
+use super::definition::is_binary_coercible;
 use crate::ddl::Ddl;
 use crate::ddl::privileges::role::denied;
 
@@ -35,7 +35,7 @@ impl Ddl<'_> {
                 self.notices.push(Notice::warning(message));
             }
         }
-        let owns = |ddl: &mut Self, of: DeclaredType| ddl.must_own(Commented::Type(of.oid)).is_ok();
+        let owns = |ddl: &mut Self, of: DeclaredType| ddl.must_own(ObjectAddress::Type(of.oid)).is_ok();
         if !owns(self, from) && !owns(self, to) {
             return Err(denied(format!("must be owner of type {shown_from} or type {shown_to}")));
         }
@@ -50,14 +50,14 @@ impl Ddl<'_> {
         if let Some(signature) = &create.function {
             let first = signature.input_types().and_then(|types| types.first().copied().cloned());
             if let Some(first) = first
-                && !is_alike(from.ty, self.routine_type(&first)?.ty)
+                && !is_binary_coercible(from.ty, self.routine_type(&first)?.ty)
             {
                 let message =
                     "argument of cast function must match or be binary-coercible from source data type";
                 return Err(invalid(message.to_owned()));
             }
-            let found = self.function_of(&signature.name, &[from.ty], false)?;
-            if found.given.oid != to.ty.oid {
+            let found = self.resolve_support_function(&signature.name, &[from.ty], false)?;
+            if found.resolved_result.oid != to.ty.oid {
                 let message =
                     "return data type of cast function must match or be binary-coercible to target data type";
                 return Err(invalid(message.to_owned()));
@@ -67,12 +67,12 @@ impl Ddl<'_> {
             }
             (call, volatility) = (Some(found.text), found.volatility);
         }
-        let side = |of| Parameter { name: None, way: Way::In, of, default: None };
+        let side = |of| Parameter { name: None, way: ParameterMode::In, of, default: None };
         let is_same = create.function.is_none() && !create.inout;
         let new = RoutineInfo {
             oid: 0,
             namespace: PG_CATALOG,
-            name: CAST.to_owned(),
+            name: CAST_ROUTINE_NAME.to_owned(),
             is_procedure: false,
             language: Language::Sql,
             parameters: vec![side(from), side(to)],
@@ -86,18 +86,18 @@ impl Ddl<'_> {
             cost: 1.0,
             rows: 0.0,
             settings: Vec::new(),
-            body: Body::Cast(Box::new(CastInfo { call, is_same, context: create.context })),
+            body: RoutineBody::Cast(Box::new(CastInfo { call, is_same, context: create.context })),
             program: CacheSlot::default(),
         };
         self.define_routine(new, false).await.map(drop)
     }
 
     fn cast_side(&mut self, of: DeclaredType) -> SqlResult<String> {
-        Ok(self.binder()?.shown(of.ty))
+        Ok(self.binder()?.type_display_name(of.ty))
     }
 
     /// Returns the user-defined cast between two types, or `None` if there is none.
-    pub(crate) fn cast_meant(
+    pub(crate) fn find_cast(
         &mut self,
         from: &TypeName,
         to: &TypeName,
@@ -109,14 +109,14 @@ impl Ddl<'_> {
     pub(crate) async fn drop_casts(&mut self, drop: &Drop) -> SqlResult<&'static str> {
         for object in &drop.objects {
             let ObjectReference::Cast(from, to) = object else { continue };
-            match self.cast_meant(from, to)? {
+            match self.find_cast(from, to)? {
                 Some(cast) => {
-                    self.must_own(Commented::Routine(cast.oid))?;
+                    self.must_own(ObjectAddress::Routine(cast.oid))?;
                     self.drop_routine(&cast, drop.cascade).await?;
                 }
                 None => {
                     let error = self.missing(drop.kind, object)?;
-                    self.skip_or(error, drop.if_exists)?;
+                    self.skip_or_fail(error, drop.if_exists)?;
                 }
             }
         }

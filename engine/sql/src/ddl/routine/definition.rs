@@ -5,7 +5,7 @@
 
 use sextant_catalog::{DeclaredType, stored_expr};
 use sextant_parser::ast::{
-    Argument, At, Expr as Tree, ExprKind, FunctionCall, ObjectName, OptionValue, TypeName,
+    Argument, Expr as Tree, ExprKind, FunctionCall, ObjectName, OptionValue, SourcePosition, TypeName,
 };
 use sextant_query::bind::is_polymorphic;
 use sextant_query::expr::Expr;
@@ -15,13 +15,13 @@ use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 use crate::ddl::Ddl;
 
 /// A resolved support function of an aggregate, operator or cast.
-pub(crate) struct Found {
+pub(crate) struct SupportFunction {
     /// The text of the call, as stored in the catalog.
     pub(crate) text: String,
     pub(crate) strict: bool,
     pub(crate) volatility: Volatility,
     /// The result type for the argument types used in the lookup.
-    pub(crate) given: SqlType,
+    pub(crate) resolved_result: SqlType,
     /// The result type that the function declares, which may be polymorphic.
     pub(crate) declared: DeclaredType,
 }
@@ -30,7 +30,7 @@ pub(crate) struct Found {
 pub(crate) fn name_of(value: &OptionValue) -> Option<ObjectName> {
     Some(match value {
         OptionValue::Type(ty) => ty.name.clone(),
-        other => ObjectName { parts: vec![other.text()?.to_owned()], at: At(0) },
+        other => ObjectName { parts: vec![other.text()?.to_owned()], at: SourcePosition(0) },
     })
 }
 
@@ -50,7 +50,7 @@ pub(crate) fn type_of(value: &OptionValue) -> Option<TypeName> {
 }
 
 /// Returns a representative concrete type for a polymorphic type. Returns other types unchanged.
-pub(crate) fn example(ty: SqlType) -> SqlType {
+pub(crate) fn representative_type(ty: SqlType) -> SqlType {
     match ty.oid {
         oids::ANYARRAY | oids::ANYCOMPATIBLEARRAY => SqlType::INT4.array().unwrap_or(ty),
         oids::ANYRANGE | oids::ANYCOMPATIBLERANGE => SqlType::INT4.range().unwrap_or(ty),
@@ -62,13 +62,13 @@ pub(crate) fn example(ty: SqlType) -> SqlType {
 }
 
 /// Whether values of type `one` can be used as type `other` without conversion.
-pub(crate) fn is_alike(one: SqlType, other: SqlType) -> bool {
+pub(crate) fn is_binary_coercible(one: SqlType, other: SqlType) -> bool {
     one.oid == other.oid || one.is_string() && other.is_string() && other.oid != oids::BPCHAR
 }
 
 /// Builds the call expression `name($1, $2, ...)`.
 fn call_of(name: ObjectName, args: usize, variadic: bool) -> Tree {
-    let at = At(0);
+    let at = SourcePosition(0);
     let arg = |n| Argument { name: None, value: Tree { kind: ExprKind::Parameter(n), at }, at };
     let call = FunctionCall {
         name,
@@ -87,34 +87,37 @@ fn call_of(name: ObjectName, args: usize, variadic: bool) -> Tree {
 
 impl Ddl<'_> {
     /// Resolves a function for these argument types. Fails with 42883 if there is none.
-    pub(crate) fn function_of(
+    pub(crate) fn resolve_support_function(
         &mut self,
         name: &ObjectName,
         types: &[SqlType],
         variadic: bool,
-    ) -> SqlResult<Found> {
+    ) -> SqlResult<SupportFunction> {
         let call = call_of(name.clone(), types.len(), variadic);
-        let (step, given) = self.binder()?.step(&call, types)?;
+        let (step, given) = self.binder()?.aggregate_support_call(&call, types)?;
         let plain = |ty: SqlType| DeclaredType { ty, oid: ty.oid };
         let systems = || vec!["pg_catalog".to_owned(), name.name().to_owned()];
         // Store the call so that neither a rename nor a new overload changes which function it refers to.
         let (parts, declared, volatility) = match &step.expr {
             Expr::Routine(call) => {
                 let routine = call.callee.routine.clone();
-                if types.iter().zip(&call.callee.types).any(|(given, own)| !is_alike(*given, *own)) {
+                if types.iter().zip(&call.callee.types).any(|(given, own)| !is_binary_coercible(*given, *own))
+                {
                     let binder = self.binder()?;
-                    let own: Vec<String> = call.callee.types.iter().map(|ty| binder.shown(*ty)).collect();
-                    let shown = format!("{}({})", sextant_catalog::identifiers::shown(name), own.join(", "));
+                    let own: Vec<String> =
+                        call.callee.types.iter().map(|ty| binder.type_display_name(*ty)).collect();
+                    let shown =
+                        format!("{}({})", sextant_catalog::identifiers::display_name(name), own.join(", "));
                     let message = format!("function {shown} requires run-time type coercion");
                     return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
                 }
-                self.may_call(&routine, name)?;
-                (stored_expr::name_of_routine(routine.oid), routine.result, routine.volatility)
+                self.check_execute_privilege(&routine, name)?;
+                (stored_expr::stored_routine_name(routine.oid), routine.result, routine.volatility)
             }
             Expr::Call(call) => (systems(), plain(call.function.result), call.function.volatility),
             _ => (systems(), plain(given), Volatility::Immutable),
         };
-        let text = call_of(ObjectName { parts, at: At(0) }, types.len(), variadic).to_string();
-        Ok(Found { text, strict: step.strict, volatility, given, declared })
+        let text = call_of(ObjectName { parts, at: SourcePosition(0) }, types.len(), variadic).to_string();
+        Ok(SupportFunction { text, strict: step.strict, volatility, resolved_result: given, declared })
     }
 }

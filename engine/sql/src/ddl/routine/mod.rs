@@ -10,12 +10,13 @@ use std::sync::Arc;
 
 use body::check_sql_body;
 use sextant_catalog::{
-    Body, CacheSlot, Commented, DeclaredType, Language, Parameter, RoutineInfo, Way, quoted,
+    CacheSlot, DeclaredType, Language, ObjectAddress, Parameter, ParameterMode, RoutineBody, RoutineInfo,
+    quoted,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{
     AlterFunction, CreateFunction, FunctionBody, FunctionOption, FunctionParameter, FunctionResult,
-    FunctionSignature, ObjectKind, ParameterMode, SetValue, Statement, TypeName,
+    FunctionSignature, ObjectKind, SetValue, Statement, TypeName,
 };
 use sextant_query::SessionContext;
 use sextant_query::parse::setting_value;
@@ -27,8 +28,8 @@ use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 use sextant_volume::BoxFuture;
 
 use super::Ddl;
-use super::cascade::others_depend;
-use crate::prepare::{may_use_language, undefined_language};
+use super::cascade::dependent_objects_error;
+use crate::prepare::{check_language_usage, undefined_language};
 use crate::routines::check_body;
 
 /// Returns an invalid-function-definition error (42P13).
@@ -49,7 +50,7 @@ fn refuse_aggregate(routine: &RoutineInfo) -> SqlResult<()> {
 
 /// The options of CREATE or ALTER FUNCTION. `None` means that an option was not specified.
 #[derive(Default)]
-struct Said {
+struct FunctionOptions {
     language: Option<String>,
     source: Option<String>,
     volatility: Option<Volatility>,
@@ -77,9 +78,9 @@ fn number(text: &str, what: &str) -> SqlResult<f32> {
     number.ok_or_else(refused)
 }
 
-impl Said {
-    fn of(options: &[FunctionOption], ctx: &SessionContext) -> SqlResult<Said> {
-        let mut said = Said::default();
+impl FunctionOptions {
+    fn of(options: &[FunctionOption], ctx: &SessionContext) -> SqlResult<FunctionOptions> {
+        let mut said = FunctionOptions::default();
         for option in options {
             match option {
                 FunctionOption::As(texts) => match &texts[..] {
@@ -184,7 +185,7 @@ impl Ddl<'_> {
         }
         let plain = TypeName { set_of: false, ..name.clone() };
         let declared = binder.type_or_row(&plain)?;
-        self.may_use_type(declared.user.as_ref())?;
+        self.check_type_usage(declared.user.as_ref())?;
         let user = declared.user.filter(|user| !user.is_element_of(declared.ty));
         let oid = user.map_or(declared.ty.oid, |user| user.oid);
         Ok(DeclaredType { ty: SqlType { typmod: -1, ..declared.ty }, oid })
@@ -195,15 +196,18 @@ impl Ddl<'_> {
         for one in given {
             let of = self.routine_type(&one.ty)?;
             let way = match one.mode {
-                ParameterMode::In => Way::In,
-                ParameterMode::Out => Way::Out,
-                ParameterMode::InOut => Way::Both,
-                ParameterMode::Variadic => Way::Variadic,
+                ast::ParameterMode::In => ParameterMode::In,
+                ast::ParameterMode::Out => ParameterMode::Out,
+                ast::ParameterMode::InOut => ParameterMode::Both,
+                ast::ParameterMode::Variadic => ParameterMode::Variadic,
             };
-            if way == Way::Variadic && !of.ty.is_array() && !matches!(of.ty.oid, oids::ANYARRAY | oids::ANY) {
+            if way == ParameterMode::Variadic
+                && !of.ty.is_array()
+                && !matches!(of.ty.oid, oids::ANYARRAY | oids::ANY)
+            {
                 return Err(invalid("VARIADIC parameter must be an array"));
             }
-            if all.iter().any(|other| other.way == Way::Variadic && way.is_input()) {
+            if all.iter().any(|other| other.way == ParameterMode::Variadic && way.is_input()) {
                 return Err(invalid("VARIADIC parameter must be the last input parameter"));
             }
             let is_taken = |other: &Parameter| {
@@ -234,7 +238,7 @@ impl Ddl<'_> {
     fn parameter_default(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<String> {
         let mut binder = self.binder()?;
         binder.parameter_default(value, ty)?;
-        binder.kept_text(value)
+        binder.stored_expr_text(value)
     }
 
     /// Returns the result type and whether the routine returns a set. Appends the columns of RETURNS TABLE to `parameters`.
@@ -260,7 +264,7 @@ impl Ddl<'_> {
             Some(FunctionResult::Type(ty)) => {
                 let result = self.routine_type(ty)?;
                 if let Some(wanted) = of_outputs.filter(|wanted| wanted.oid != result.oid) {
-                    let shown = self.binder()?.shown(wanted.ty);
+                    let shown = self.binder()?.type_display_name(wanted.ty);
                     let message = format!("function result type must be {shown} because of OUT parameters");
                     return Err(invalid(message));
                 }
@@ -274,7 +278,7 @@ impl Ddl<'_> {
                         return Err(invalid(message));
                     }
                     let name = Some(column.name.clone());
-                    parameters.push(Parameter { name, way: Way::Table, of, default: None });
+                    parameters.push(Parameter { name, way: ParameterMode::Table, of, default: None });
                 }
                 let result = match &parameters[parameters.len() - columns.len()..] {
                     [one] => one.of,
@@ -285,7 +289,11 @@ impl Ddl<'_> {
         }
     }
 
-    fn routine_body(&mut self, create: &CreateFunction, said: &Said) -> SqlResult<(Language, Body)> {
+    fn routine_body(
+        &mut self,
+        create: &CreateFunction,
+        said: &FunctionOptions,
+    ) -> SqlResult<(Language, RoutineBody)> {
         let language = match (&said.language, &create.body) {
             (Some(name), _) => Language::named(name).ok_or_else(|| undefined_language(name))?,
             (None, Some(_)) => Language::Sql,
@@ -297,30 +305,32 @@ impl Ddl<'_> {
                 return Err(invalid("inline SQL function body only valid for language SQL"));
             }
             (Some(FunctionBody::Return(value)), None) => {
-                let text = self.binder()?.kept_text(value)?;
-                Body::Statements(vec![format!("SELECT {text}")], true)
+                let text = self.binder()?.stored_expr_text(value)?;
+                RoutineBody::Statements(vec![format!("SELECT {text}")], true)
             }
             (Some(FunctionBody::Atomic(statements)), None) => {
                 let mut texts = Vec::with_capacity(statements.len());
                 for statement in statements {
                     texts.push(match statement {
-                        Statement::Return(value) => format!("SELECT {}", self.binder()?.kept_text(value)?),
-                        Statement::Query(query) => self.binder()?.kept_query(query)?,
+                        Statement::Return(value) => {
+                            format!("SELECT {}", self.binder()?.stored_expr_text(value)?)
+                        }
+                        Statement::Query(query) => self.binder()?.stored_query_text(query)?,
                         other => other.to_string(),
                     });
                 }
-                Body::Statements(texts, false)
+                RoutineBody::Statements(texts, false)
             }
-            (None, Some(text)) => Body::Text(text.clone()),
+            (None, Some(text)) => RoutineBody::Text(text.clone()),
             (None, None) => return Err(invalid("no function body specified")),
         };
         Ok((language, body))
     }
 
     pub(super) async fn create_function(&mut self, create: &CreateFunction) -> SqlResult<()> {
-        let (namespace, name) = self.place(&create.name)?;
+        let (namespace, name) = self.creation_namespace(&create.name)?;
         refuse_for_procedure(create.procedure, &create.options)?;
-        let said = Said::of(&create.options, self.ctx)?;
+        let said = FunctionOptions::of(&create.options, self.ctx)?;
         let mut parameters = self.routine_parameters(&create.parameters)?;
         let (result, gives_rows) = self.routine_result(create, &mut parameters)?;
         let declared: Vec<SqlType> =
@@ -332,7 +342,7 @@ impl Ddl<'_> {
                 .detail(format!("A result of type {shown} requires at least one input of type {needed}.")));
         }
         let (language, body) = self.routine_body(create, &said)?;
-        may_use_language(&self.view(), self.ctx, language)?;
+        check_language_usage(&self.view(), self.ctx, language)?;
         if result.oid == oids::TRIGGER && !parameters.is_empty() {
             return Err(invalid("trigger functions cannot have declared arguments")
                 .hint("The arguments of the trigger can be accessed through TG_NARGS and TG_ARGV instead."));
@@ -393,7 +403,7 @@ impl Ddl<'_> {
                 Err(SqlError::new(sqlstate::DUPLICATE_FUNCTION, message))
             }
             Some(old) => {
-                self.must_own(Commented::Routine(old.oid))?;
+                self.must_own(ObjectAddress::Routine(old.oid))?;
                 self.check_replaced(old, &new)?;
                 self.db.catalog.alter_routine(self.txn, RoutineInfo { oid: old.oid, ..new }).await?;
                 Ok(old.oid)
@@ -444,7 +454,13 @@ impl Ddl<'_> {
         let Some(routine) = view.routine(oid).cloned() else { return Ok(()) };
         let shown = format!("compilation of PL/pgSQL function \"{}\"", routine.name);
         match (&routine.body, routine.language) {
-            (Body::Aggregate(_) | Body::Operator(_) | Body::Cast(_) | Body::Rule(_), _) => Ok(()),
+            (
+                RoutineBody::Aggregate(_)
+                | RoutineBody::Operator(_)
+                | RoutineBody::Cast(_)
+                | RoutineBody::Rule(_),
+                _,
+            ) => Ok(()),
             (_, Language::PlPgSql) => check_body(&routine).map_err(|error| error.within(shown)),
             (_, Language::Sql) => {
                 let checked = check_sql_body(self.db, self.ctx, self.txn, &routine).await;
@@ -454,12 +470,12 @@ impl Ddl<'_> {
     }
 
     /// Returns the routine that a signature refers to, if it exists.
-    pub(super) fn routine_meant(
+    pub(super) fn find_routine(
         &mut self,
         kind: ObjectKind,
         signature: &FunctionSignature,
     ) -> SqlResult<Option<Arc<RoutineInfo>>> {
-        let found = self.binder()?.routines_called(&signature.name);
+        let found = self.binder()?.routines_by_name(&signature.name);
         let fits = |routine: &&Arc<RoutineInfo>| match kind {
             ObjectKind::Function => !routine.is_procedure,
             ObjectKind::Procedure => routine.is_procedure,
@@ -479,7 +495,7 @@ impl Ddl<'_> {
                     [] => None,
                     [one] => Some(one.clone()),
                     _ => {
-                        let name = sextant_catalog::identifiers::shown(&signature.name);
+                        let name = sextant_catalog::identifiers::display_name(&signature.name);
                         let message = format!("{word} name \"{name}\" is not unique");
                         return Err(SqlError::new(sqlstate::AMBIGUOUS_FUNCTION, message)
                             .hint(format!("Specify the argument list to select the {word} unambiguously.")));
@@ -492,7 +508,7 @@ impl Ddl<'_> {
                 for parameter in parameters {
                     let oid = self.routine_type(&parameter.ty)?.oid;
                     all.push(oid);
-                    if parameter.mode != ParameterMode::Out {
+                    if parameter.mode != ast::ParameterMode::Out {
                         inputs.push(oid);
                     }
                 }
@@ -505,7 +521,8 @@ impl Ddl<'_> {
         };
         if let Some(other) = routine.as_ref().filter(|routine| !fits(routine)) {
             let binder = self.binder()?;
-            let types: Vec<String> = other.inputs().map(|input| binder.shown(input.of.ty)).collect();
+            let types: Vec<String> =
+                other.inputs().map(|input| binder.type_display_name(input.of.ty)).collect();
             let shown = format!("{}({})", signature.name, types.join(", "));
             let message = match kind {
                 ObjectKind::Aggregate => format!("function {shown} is not an aggregate"),
@@ -517,21 +534,21 @@ impl Ddl<'_> {
     }
 
     /// Resolves a routine that must exist and that the current role must own.
-    pub(super) fn routine_there(
+    pub(super) fn require_owned_routine(
         &mut self,
         kind: ObjectKind,
         signature: &FunctionSignature,
     ) -> SqlResult<Arc<RoutineInfo>> {
-        match self.routine_meant(kind, signature)? {
-            Some(routine) => self.own_routine(routine),
+        match self.find_routine(kind, signature)? {
+            Some(routine) => self.require_routine_owner(routine),
             None => Err(self.missing_function(kind, signature)?),
         }
     }
 
     pub(super) async fn alter_function(&mut self, alter: &AlterFunction) -> SqlResult<&'static str> {
-        let old = self.routine_there(alter.kind, &alter.function)?;
+        let old = self.require_owned_routine(alter.kind, &alter.function)?;
         refuse_aggregate(&old)?;
-        let said = Said::of(&alter.options, self.ctx)?;
+        let said = FunctionOptions::of(&alter.options, self.ctx)?;
         if said.rows.is_some() && !old.gives_rows {
             let message = "ROWS is not applicable when function does not return a set";
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
@@ -580,7 +597,7 @@ impl Ddl<'_> {
     pub(super) async fn drop_routines(&mut self, drop: &ast::Drop) -> SqlResult<&'static str> {
         for object in &drop.objects {
             let ast::ObjectReference::Function(signature) = object else { continue };
-            match self.routine_meant(drop.kind, signature)? {
+            match self.find_routine(drop.kind, signature)? {
                 Some(routine) => {
                     if drop.kind == ObjectKind::Function {
                         let hint = "Use DROP AGGREGATE to drop aggregate functions.";
@@ -591,7 +608,7 @@ impl Ddl<'_> {
                 }
                 None => {
                     let error = self.missing_function(drop.kind, signature)?;
-                    self.skip_or(error, drop.if_exists)?;
+                    self.skip_or_fail(error, drop.if_exists)?;
                 }
             }
         }
@@ -604,7 +621,7 @@ impl Ddl<'_> {
     }
 
     /// Describes a routine for dependency messages, such as `function f(integer)`.
-    pub(super) fn routine_shown(&mut self, routine: &RoutineInfo) -> SqlResult<String> {
+    pub(super) fn describe_routine(&mut self, routine: &RoutineInfo) -> SqlResult<String> {
         let signature = self.binder()?.signature(routine);
         Ok(match routine.kind() {
             "o" => {
@@ -613,7 +630,8 @@ impl Ddl<'_> {
             }
             "c" => {
                 let binder = self.binder()?;
-                let types: Vec<String> = routine.inputs().map(|input| binder.shown(input.of.ty)).collect();
+                let types: Vec<String> =
+                    routine.inputs().map(|input| binder.type_display_name(input.of.ty)).collect();
                 format!("cast from {}", types.join(" to "))
             }
             "p" => format!("procedure {signature}"),
@@ -639,8 +657,8 @@ impl Ddl<'_> {
     async fn drop_one_routine(&mut self, routine: &RoutineInfo, cascade: bool) -> SqlResult<()> {
         self.lock_oid(routine.oid, TableLock::AccessExclusive).await?;
         let view = self.view();
-        let what = self.routine_shown(routine)?;
-        let asks = |condition: &str| sextant_catalog::stored_expr::names_routine(condition, routine.oid);
+        let what = self.describe_routine(routine)?;
+        let asks = |condition: &str| sextant_catalog::stored_expr::references_routine(condition, routine.oid);
         let triggers = view
             .triggers()
             .filter(|one| one.routine == routine.oid || one.condition.as_deref().is_some_and(asks));
@@ -651,13 +669,15 @@ impl Ddl<'_> {
             .routines()
             .filter(|other| other.oid != routine.oid)
             .filter(|other| {
-                other.texts().any(|text| sextant_catalog::stored_expr::names_routine(text, routine.oid))
+                other
+                    .expression_texts()
+                    .any(|text| sextant_catalog::stored_expr::references_routine(text, routine.oid))
             })
             .cloned()
             .collect();
         others.sort_by_key(|other| other.oid);
-        let needs = super::types::drop::needs_of(&view, &|text| {
-            sextant_catalog::stored_expr::names_routine(text, routine.oid)
+        let needs = super::types::drop::dependents_by_text(&view, &|text| {
+            sextant_catalog::stored_expr::references_routine(text, routine.oid)
         });
         let mut shown = Vec::new();
         for trigger in &triggers {
@@ -666,25 +686,25 @@ impl Ddl<'_> {
         }
         shown.extend(events.iter().map(|one| format!("event trigger {}", quoted(&one.name))));
         for other in &others {
-            shown.push(self.routine_shown(other)?);
+            shown.push(self.describe_routine(other)?);
         }
         shown.extend(needs.iter().map(|(table, need)| need.shown(table)));
         if !shown.is_empty() {
             if !cascade {
                 let lines = shown.iter().map(|one| format!("{one} depends on {what}"));
-                return Err(others_depend(&what, lines));
+                return Err(dependent_objects_error(&what, lines));
             }
             self.note_cascade(&shown);
         }
-        self.release_views(routine.oid, None, &what, &[], cascade).await?;
+        self.drop_dependent_views(routine.oid, None, &what, &[], cascade).await?;
         for trigger in triggers {
             self.db.catalog.drop_trigger(self.txn, trigger.oid).await?;
         }
         for one in events {
-            self.forget_event_trigger(one.oid).await?;
+            self.remove_event_trigger(one.oid).await?;
         }
         for (table, need) in needs {
-            self.release_need(table.oid, &need).await?;
+            self.drop_table_dependent(table.oid, &need).await?;
         }
         for other in others {
             self.drop_routine(&other, true).await?;
@@ -694,16 +714,16 @@ impl Ddl<'_> {
 
     /// Drops the routines that use a dropped type, or fails with 2BP01 without `cascade`. `what` describes the dropped object, and
     /// `on` the type that the routines depend on.
-    pub(super) fn release_routines<'s>(
+    pub(super) fn drop_dependent_routines<'s>(
         &'s mut self,
         types: &'s [u32],
         (what, on): (&'s str, &'s str),
         cascade: bool,
     ) -> BoxFuture<'s, SqlResult<()>> {
-        Box::pin(self.release_routines_of(types, (what, on), cascade))
+        Box::pin(self.drop_routines_using_types(types, (what, on), cascade))
     }
 
-    async fn release_routines_of(
+    async fn drop_routines_using_types(
         &mut self,
         types: &[u32],
         (what, on): (&str, &str),
@@ -713,10 +733,12 @@ impl Ddl<'_> {
         // A relation has a row type, but stored SQL text refers to the relation itself.
         let names = |text: &str, oid: u32| {
             oid.checked_sub(ROW_OF)
-                .is_some_and(|relation| sextant_catalog::stored_expr::names_relation(text, relation))
+                .is_some_and(|relation| sextant_catalog::stored_expr::references_relation(text, relation))
         };
         let uses = |routine: &&Arc<RoutineInfo>| {
-            types.iter().any(|oid| routine.uses_type(*oid) || routine.texts().any(|text| names(text, *oid)))
+            types.iter().any(|oid| {
+                routine.uses_type(*oid) || routine.expression_texts().any(|text| names(text, *oid))
+            })
         };
         // A dropped relation's own rules do not count as dependents.
         let is_own = |routine: &RoutineInfo| {
@@ -729,11 +751,11 @@ impl Ddl<'_> {
         }
         let mut shown = Vec::new();
         for routine in &using {
-            shown.push(self.routine_shown(routine)?);
+            shown.push(self.describe_routine(routine)?);
         }
         if !cascade {
             let lines = shown.iter().map(|one| format!("{one} depends on {on}"));
-            return Err(others_depend(what, lines));
+            return Err(dependent_objects_error(what, lines));
         }
         self.note_cascade(&shown);
         for routine in using {

@@ -2,17 +2,19 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Body, CacheSlot, Commented, Language, OperatorInfo, Parameter, RoutineInfo, Way};
+use sextant_catalog::{
+    CacheSlot, Language, ObjectAddress, OperatorInfo, Parameter, ParameterMode, RoutineBody, RoutineInfo,
+};
 use sextant_parser::ast;
 use sextant_parser::ast::{
-    AlterOperator, At, CreateOperator, DefinitionOption, Drop, ObjectName, ObjectReference,
-    OperatorSignature, OptionValue,
+    AlterOperator, CreateOperator, DefinitionOption, Drop, ObjectName, ObjectReference, OperatorSignature,
+    OptionValue, SourcePosition,
 };
 use sextant_query::Notice;
-use sextant_query::parse::boolean;
+use sextant_query::parse::boolean_option;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::definition::{example, name_of, type_of};
+use super::definition::{name_of, representative_type, type_of};
 use super::invalid;
 use crate::ddl::Ddl;
 
@@ -36,7 +38,7 @@ fn value<'o>(options: &'o [DefinitionOption], name: &str) -> Option<&'o OptionVa
 
 fn flag(options: &[DefinitionOption], name: &str) -> bool {
     let found = options.iter().rfind(|option| option.name == name);
-    found.is_some_and(|option| boolean(option.value.as_ref()).unwrap_or(true))
+    found.is_some_and(|option| boolean_option(option.value.as_ref()).unwrap_or(true))
 }
 
 /// Returns the symbol of the operator that an option, such as COMMUTATOR, names.
@@ -51,13 +53,13 @@ fn symbol(options: &[DefinitionOption], name: &str) -> Option<String> {
 fn named(operator: &ast::Operator) -> ObjectName {
     let mut parts = operator.qualifier.clone();
     parts.push(operator.symbol.to_string());
-    ObjectName { parts, at: At(0) }
+    ObjectName { parts, at: SourcePosition(0) }
 }
 
 impl Ddl<'_> {
     pub(crate) async fn create_operator(&mut self, create: &CreateOperator) -> SqlResult<()> {
         let options = &create.options[..];
-        let (namespace, name) = self.place(&named(&create.operator))?;
+        let (namespace, name) = self.creation_namespace(&named(&create.operator))?;
         for option in options.iter().filter(|option| !KNOWN.contains(&option.name.as_str())) {
             let message = format!("operator attribute \"{}\" not recognized", option.name);
             self.notices.push(Notice { severity: "WARNING", fields: SqlError::syntax(message) });
@@ -78,10 +80,10 @@ impl Ddl<'_> {
                 return Err(invalid("SETOF type not allowed for operator argument"));
             }
             let of = self.routine_type(&ty)?;
-            parameters.push(Parameter { name: None, way: Way::In, of, default: None });
+            parameters.push(Parameter { name: None, way: ParameterMode::In, of, default: None });
         }
-        let types: Vec<SqlType> = parameters.iter().map(|side| example(side.of.ty)).collect();
-        let found = self.function_of(&function, &types, false)?;
+        let types: Vec<SqlType> = parameters.iter().map(|side| representative_type(side.of.ty)).collect();
+        let found = self.resolve_support_function(&function, &types, false)?;
         let of = OperatorInfo {
             call: found.text,
             commutator: symbol(options, "commutator"),
@@ -109,7 +111,7 @@ impl Ddl<'_> {
             cost: 1.0,
             rows: 0.0,
             settings: Vec::new(),
-            body: Body::Operator(Box::new(of)),
+            body: RoutineBody::Operator(Box::new(of)),
             program: CacheSlot::default(),
         };
         let shown = create.operator.symbol.clone();
@@ -122,12 +124,12 @@ impl Ddl<'_> {
     }
 
     /// Returns the user-defined operator that a signature refers to, if it exists.
-    fn operator_meant(&mut self, signature: &OperatorSignature) -> SqlResult<Option<Arc<RoutineInfo>>> {
+    fn find_operator(&mut self, signature: &OperatorSignature) -> SqlResult<Option<Arc<RoutineInfo>>> {
         let mut types = Vec::new();
         for side in [&signature.left, &signature.right].into_iter().flatten() {
             types.push(self.routine_type(side)?.oid);
         }
-        let found = self.binder()?.routines_called(&named(&signature.operator));
+        let found = self.binder()?.routines_by_name(&named(&signature.operator));
         Ok(found.into_iter().find(|one| one.operator().is_some() && one.input_oids() == types))
     }
 
@@ -135,7 +137,7 @@ impl Ddl<'_> {
         let mut shown = Vec::new();
         for side in [&signature.left, &signature.right].into_iter().flatten() {
             let ty = self.routine_type(side)?.ty;
-            shown.push(self.binder()?.shown(ty));
+            shown.push(self.binder()?.type_display_name(ty));
         }
         let symbol = &signature.operator.symbol;
         let message = match &shown[..] {
@@ -146,10 +148,13 @@ impl Ddl<'_> {
     }
 
     /// Resolves an operator that must exist and that the current role must own.
-    pub(crate) fn operator_there(&mut self, signature: &OperatorSignature) -> SqlResult<Arc<RoutineInfo>> {
-        match self.operator_meant(signature)? {
+    pub(crate) fn require_owned_operator(
+        &mut self,
+        signature: &OperatorSignature,
+    ) -> SqlResult<Arc<RoutineInfo>> {
+        match self.find_operator(signature)? {
             Some(operator) => {
-                self.must_own(Commented::Routine(operator.oid))?;
+                self.must_own(ObjectAddress::Routine(operator.oid))?;
                 Ok(operator)
             }
             None => Err(self.missing_operator(signature)?),
@@ -158,7 +163,7 @@ impl Ddl<'_> {
 
     /// Executes ALTER OPERATOR ... SET.
     pub(crate) async fn alter_operator(&mut self, alter: &AlterOperator) -> SqlResult<()> {
-        let old = self.operator_there(&alter.operator)?;
+        let old = self.require_owned_operator(&alter.operator)?;
         let Some(of) = old.operator() else { return Ok(()) };
         let mut of = of.clone();
         for option in &alter.options {
@@ -177,21 +182,21 @@ impl Ddl<'_> {
                 }
             }
         }
-        let new = RoutineInfo { body: Body::Operator(Box::new(of)), ..RoutineInfo::clone(&old) };
+        let new = RoutineInfo { body: RoutineBody::Operator(Box::new(of)), ..RoutineInfo::clone(&old) };
         self.db.catalog.alter_routine(self.txn, new).await
     }
 
     pub(crate) async fn drop_operators(&mut self, drop: &Drop) -> SqlResult<&'static str> {
         for object in &drop.objects {
             let ObjectReference::Operator(signature) = object else { continue };
-            match self.operator_meant(signature)? {
+            match self.find_operator(signature)? {
                 Some(operator) => {
-                    self.must_own_or_schema(Commented::Routine(operator.oid), operator.namespace)?;
+                    self.must_own_or_schema(ObjectAddress::Routine(operator.oid), operator.namespace)?;
                     self.drop_routine(&operator, drop.cascade).await?;
                 }
                 None => {
                     let error = self.missing_operator(signature)?;
-                    self.skip_or(error, drop.if_exists)?;
+                    self.skip_or_fail(error, drop.if_exists)?;
                 }
             }
         }

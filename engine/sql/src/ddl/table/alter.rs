@@ -13,10 +13,10 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::create::{no_key_column, refuse_compression, refuse_storage, several_primary_keys, table_key};
-use super::foreign_key::ForeignSpec;
-use super::options::with_options;
+use super::foreign_key::ForeignKeySpec;
+use super::options::merge_storage_options;
 use super::partition::name_of;
-use crate::ddl::object::{not_a, takes};
+use crate::ddl::object::{kind_accepts, wrong_kind_error};
 use crate::ddl::{Ddl, refuse_pending};
 
 impl Ddl<'_> {
@@ -50,7 +50,7 @@ impl Ddl<'_> {
             Some(Relation::Sequence(_))
                 if matches!(alter.actions[..], [Action::SetLogged | Action::SetUnlogged]) =>
             {
-                return self.refuse_other_than(alter.kind, name).map(|()| tag);
+                return self.check_relation_kind(alter.kind, name).map(|()| tag);
             }
             _ => {}
         }
@@ -80,7 +80,7 @@ impl Ddl<'_> {
             }
             return Ok(tag);
         }
-        self.refuse_other_than(alter.kind, name)?;
+        self.check_relation_kind(alter.kind, name)?;
         self.alter_in_order(name, &alter.actions).await.map(|()| tag)
     }
 
@@ -91,21 +91,21 @@ impl Ddl<'_> {
     }
 
     /// Rejects a relation of the wrong kind. ALTER VIEW accepts only views, for example, while ALTER TABLE accepts every relation.
-    pub(crate) fn refuse_other_than(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<()> {
+    pub(crate) fn check_relation_kind(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<()> {
         match self.find(name)? {
-            Some(other) if !takes(kind, &other) => Err(not_a(&other, kind)),
+            Some(other) if !kind_accepts(kind, &other) => Err(wrong_kind_error(&other, kind)),
             _ => Ok(()),
         }
     }
 
-    pub(crate) async fn alter_table_by(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
-        self.refuse_shaped(name, action)?;
+    pub(crate) async fn apply_alter_action(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
+        self.check_row_type_changeable(name, action)?;
         match action {
             Action::OfType(ty) => self.set_type_of_table(name, Some(ty)).await,
             Action::NotOf => self.set_type_of_table(name, None).await,
             Action::AddColumn { if_not_exists, column } => {
                 self.add_column(name, column, *if_not_exists).await?;
-                self.know_rows(name).await
+                self.refresh_row_type_users(name).await
             }
             Action::DropColumn { if_exists, name: column, cascade } => {
                 self.drop_column(name, column, *if_exists, *cascade).await
@@ -115,7 +115,7 @@ impl Ddl<'_> {
             Action::DropDefault { column } => self.set_default(name, column, None).await,
             Action::SetNotNull { column } => {
                 let (table, _) = self.lock_column(name, column).await?;
-                self.forbid_nulls(table, std::iter::once(column.as_str())).await.map(|_| ())
+                self.set_columns_not_null(table, std::iter::once(column.as_str())).await.map(|_| ())
             }
             Action::DropNotNull { column } => self.drop_not_null(name, column).await,
             Action::AddIdentity { column, always, options } => {
@@ -146,7 +146,7 @@ impl Ddl<'_> {
             Action::SetRule { name: rule, state } => self.set_rule(name, rule, *state).await,
             Action::SetTrigger { which, state } => self.set_triggers(name, which, *state).await,
             Action::SetOwner(role) => match self.find(name)? {
-                Some(found) => self.give_relation(&found, name, role).await,
+                Some(found) => self.set_relation_owner(&found, name, role).await,
                 None => Ok(()),
             },
             Action::RowSecurity(on) => self.set_row_security(name, |security| security.enabled = *on).await,
@@ -198,11 +198,12 @@ impl Ddl<'_> {
                 self.add_check(table, constraint.name.clone(), condition, how).await?;
             }
             TableConstraintKind::ForeignKey { columns, references } => {
-                let key = ForeignSpec::new(&constraint.name, columns.clone(), references, constraint.timing);
+                let key =
+                    ForeignKeySpec::new(&constraint.name, columns.clone(), references, constraint.timing);
                 self.add_foreign_key(table, key, valid).await?;
             }
             TableConstraintKind::KeyUsingIndex { primary, index } => {
-                self.key_of_index(table, constraint, (index, *primary)).await?;
+                self.add_constraint_using_index(table, constraint, (index, *primary)).await?;
             }
             _ => {
                 let key = table_key(constraint)?;
@@ -210,12 +211,14 @@ impl Ddl<'_> {
                     if table.primary_key().is_some() {
                         return Err(several_primary_keys(&table.name));
                     }
-                    table = self.forbid_nulls(table, key.columns.iter().map(|c| c.name.as_str())).await?;
-                    let below = if self.alone { Vec::new() } else { self.view().followers_of(table.oid) };
+                    table =
+                        self.set_columns_not_null(table, key.columns.iter().map(|c| c.name.as_str())).await?;
+                    let below =
+                        if self.only { Vec::new() } else { self.view().partitions_and_children(table.oid) };
                     for follower in below {
                         for column in &key.columns {
                             let action = Action::SetNotNull { column: column.name.clone() };
-                            self.alter_with_parts(&name_of(&follower), &action, true).await?;
+                            self.alter_recursively(&name_of(&follower), &action, true).await?;
                         }
                     }
                 }
@@ -226,7 +229,7 @@ impl Ddl<'_> {
     }
 
     /// Sets columns NOT NULL. Fails with 23502 if they contain NULLs.
-    pub(crate) async fn forbid_nulls<'n>(
+    pub(crate) async fn set_columns_not_null<'n>(
         &mut self,
         table: Arc<TableInfo>,
         names: impl Iterator<Item = &'n str>,
@@ -249,7 +252,7 @@ impl Ddl<'_> {
                 let row = table.layout.read(bytes)?;
                 for n in &columns {
                     if row.get(*n)?.is_null() {
-                        return Err(contains_nulls(&table, *n));
+                        return Err(contains_nulls_error(&table, *n));
                     }
                 }
             }
@@ -263,12 +266,12 @@ impl Ddl<'_> {
         let mut changed = (*table).clone();
         if let Some(check) = changed.checks.iter_mut().find(|check| check.name == name && !check.valid) {
             check.valid = true;
-            self.ask_stored_check(&table, name).await?;
+            self.validate_stored_check(&table, name).await?;
         } else if let Some(key) = changed.foreign_keys.iter_mut().find(|key| key.name == name && !key.valid) {
             Arc::make_mut(key).valid = true;
             let key = key.clone();
             self.lock_with_partitions(key.parent, TableLock::RowShare).await?;
-            self.ask_keys(&table, &key).await?;
+            self.validate_foreign_key(&table, &key).await?;
         } else if !table.has_constraint(name) {
             let message = format!("constraint \"{name}\" of relation \"{}\" does not exist", table.name);
             return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
@@ -287,7 +290,7 @@ impl Ddl<'_> {
 /// Validates an ALTER INDEX action. The accepted actions have no effect.
 fn alter_index(index: &str, action: &Action) -> SqlResult<()> {
     match action {
-        Action::SetOptions(options) => with_options(Vec::new(), options, true).map(|_| ()),
+        Action::SetOptions(options) => merge_storage_options(Vec::new(), options, true).map(|_| ()),
         Action::SetTablespace(space) => refuse_storage(None, Some(space)),
         Action::ResetOptions(_) | Action::SetStatisticsByNumber { .. } => Ok(()),
         other => Err(refused(other, index, "indexes")),
@@ -325,7 +328,7 @@ fn refuse_for_materialized(name: &str, actions: &[Action]) -> SqlResult<()> {
     }
 }
 
-pub(crate) fn contains_nulls(table: &TableInfo, n: usize) -> SqlError {
+pub(crate) fn contains_nulls_error(table: &TableInfo, n: usize) -> SqlError {
     let column = &table.columns[n].name;
     SqlError::new(
         sqlstate::NOT_NULL_VIOLATION,

@@ -18,9 +18,9 @@ use crate::ddl::Ddl;
 
 impl Ddl<'_> {
     /// Rejects ALTER TABLE ONLY actions that must also apply to the table's partitions or child tables.
-    pub(crate) fn refuse_parent_alone(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
+    pub(crate) fn check_alter_only(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
         let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
-        if self.view().followers_of(table.oid).is_empty() {
+        if self.view().partitions_and_children(table.oid).is_empty() {
             return Ok(());
         }
         let is_divided = table.partitioning.is_some();
@@ -101,7 +101,8 @@ impl Ddl<'_> {
             }
             Action::DropConstraint { name, .. } => {
                 let gives = |parent: &Arc<TableInfo>| {
-                    let own = parent.foreign_keys.iter().filter_map(|key| table.key_from(parent, key));
+                    let own =
+                        parent.foreign_keys.iter().filter_map(|key| table.inherited_foreign_key(parent, key));
                     parent.partitioning.is_some() && own.into_iter().any(|own| own.name == *name)
                 };
                 let above = self.view().parents_of(&table);
@@ -109,7 +110,9 @@ impl Ddl<'_> {
                     && self.view().parents_with_check(&table, name) > 0
                     || above.iter().any(gives)
                     || table.indexes.iter().any(|index| {
-                        index.constraint && index.name == *name && self.view().needs_index(index).is_some()
+                        index.constraint
+                            && index.name == *name
+                            && self.view().dependent_parent_index(index).is_some()
                     }) {
                     true => {
                         let on = &table.name;
@@ -125,7 +128,7 @@ impl Ddl<'_> {
     }
 
     /// Applies an action to a table and, if it changes columns or constraints, recursively to its partitions and child tables.
-    pub(crate) fn alter_with_parts<'s>(
+    pub(crate) fn alter_recursively<'s>(
         &'s mut self,
         name: &'s ObjectName,
         action: &'s Action,
@@ -133,9 +136,9 @@ impl Ddl<'_> {
     ) -> BoxFuture<'s, SqlResult<()>> {
         Box::pin(async move {
             let Some(Relation::Table(table)) = self.find(name)? else {
-                return self.alter_table_by(name, action).await;
+                return self.apply_alter_action(name, action).await;
             };
-            if below && self.is_done(&table, action)? {
+            if below && self.child_needs_no_change(&table, action)? {
                 return Ok(());
             }
             let followers = match action {
@@ -167,33 +170,35 @@ impl Ddl<'_> {
                     Vec::new()
                 }
                 Action::AddColumn { column, .. } if table.column(&column.name).is_some() => Vec::new(),
-                action if is_inherited(action) && !self.alone => self.view().followers_of(table.oid),
+                action if is_inherited(action) && !self.only => {
+                    self.view().partitions_and_children(table.oid)
+                }
                 _ => Vec::new(),
             };
             if !below {
-                self.keep_heirs_own(&table, action).await?;
+                self.mark_local_in_children(&table, action).await?;
             }
             if followers.is_empty() {
-                return self.alter_table_by(name, action).await;
+                return self.apply_alter_action(name, action).await;
             }
             if let Action::AddColumn { column, .. } = action {
-                return self.add_column_with_parts(name, column, &followers).await;
+                return self.add_column_recursively(name, column, &followers).await;
             }
-            self.alter_table_by(name, action).await?;
+            self.apply_alter_action(name, action).await?;
             let named = self.with_name(&table, action);
             for follower in followers {
                 // A foreign key gets a different name in a partition that already has a constraint with that name.
                 let named = named.as_ref().filter(|named| !is_key_named_as_another(named, &follower));
                 let on_key = on_key_of(&table, action, &follower);
                 let action = on_key.as_ref().or(named).unwrap_or(action);
-                self.alter_with_parts(&name_of(&follower), action, true).await?;
+                self.alter_recursively(&name_of(&follower), action, true).await?;
             }
             Ok(())
         })
     }
 
     /// Adds a column to a table and to its partitions and child tables. The column's constraints propagate as with ADD CONSTRAINT.
-    async fn add_column_with_parts(
+    async fn add_column_recursively(
         &mut self,
         name: &ObjectName,
         column: &ColumnDefinition,
@@ -204,7 +209,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
         let (mut column, constraints) = without_table_constraints(column);
-        self.alter_table_by(name, &Action::AddColumn { if_not_exists: false, column: column.clone() })
+        self.apply_alter_action(name, &Action::AddColumn { if_not_exists: false, column: column.clone() })
             .await?;
         self.share_sequence(name, &mut column).await?;
         // Child tables inherit no keys, only the NOT NULL constraint of a primary key.
@@ -219,10 +224,10 @@ impl Ddl<'_> {
         }
         let inherited = Action::AddColumn { if_not_exists: false, column };
         for follower in followers {
-            self.alter_with_parts(&name_of(follower), &inherited, true).await?;
+            self.alter_recursively(&name_of(follower), &inherited, true).await?;
         }
         for constraint in constraints {
-            self.alter_with_parts(name, &Action::AddConstraint(constraint), false).await?;
+            self.alter_recursively(name, &Action::AddConstraint(constraint), false).await?;
         }
         Ok(())
     }
@@ -243,32 +248,32 @@ impl Ddl<'_> {
 
     /// Marks a column or CHECK constraint as local in child tables that defined it before the parent did, or that keep it after a
     /// drop with ONLY.
-    async fn keep_heirs_own(&mut self, table: &Arc<TableInfo>, action: &Action) -> SqlResult<()> {
+    async fn mark_local_in_children(&mut self, table: &Arc<TableInfo>, action: &Action) -> SqlResult<()> {
         let (column, check, is_dropped) = match action {
             Action::AddColumn { column, .. } => (Some(&*column.name), None, false),
             Action::AddConstraint(constraint) => (None, constraint.name.as_deref(), false),
-            Action::DropColumn { name, .. } if self.alone => (Some(&**name), None, true),
-            Action::DropConstraint { name, .. } if self.alone => (None, Some(&**name), true),
+            Action::DropColumn { name, .. } if self.only => (Some(&**name), None, true),
+            Action::DropConstraint { name, .. } if self.only => (None, Some(&**name), true),
             _ => return Ok(()),
         };
         let view = self.view();
-        let Some(below) = view.spread(table).filter(|below| below.inherited) else { return Ok(()) };
+        let Some(below) = view.expand_hierarchy(table).filter(|below| below.inherited) else { return Ok(()) };
         for heir in below.parts.iter().skip(1).map(|part| &part.table) {
             let keeps = |is_own: bool| if is_dropped { heir.inherits.contains(&table.oid) } else { is_own };
             let column =
-                column.filter(|name| heir.column(name).is_some() && keeps(view.is_own_column(heir, name)));
+                column.filter(|name| heir.column(name).is_some() && keeps(view.is_local_column(heir, name)));
             let check =
-                check.filter(|name| heir.has_constraint(name) && keeps(view.is_own_check(heir, name)));
+                check.filter(|name| heir.has_constraint(name) && keeps(view.is_local_check(heir, name)));
             if column.or(check).is_some() {
                 let heir = self.lock(&name_of(heir), TableLock::AccessExclusive).await?;
-                self.keep_as_own(&heir, |name| column == Some(name), |name| check == Some(name)).await?;
+                self.mark_as_local(&heir, |name| column == Some(name), |name| check == Some(name)).await?;
             }
         }
         Ok(())
     }
 
     /// Whether a child table needs no change, because it already has what the parent adds or keeps what the parent drops.
-    fn is_done(&mut self, table: &TableInfo, action: &Action) -> SqlResult<bool> {
+    fn child_needs_no_change(&mut self, table: &TableInfo, action: &Action) -> SqlResult<bool> {
         match action {
             Action::AddColumn { column, .. } => {
                 let Some(own) = table.column(&column.name).map(|n| &table.columns[n]) else {
@@ -365,7 +370,7 @@ fn on_key_of(table: &TableInfo, action: &Action, part: &TableInfo) -> Option<Act
         return None;
     };
     let key = table.foreign_keys.iter().find(|key| key.name == *name)?;
-    name.clone_from(&part.key_from(table, key)?.name);
+    name.clone_from(&part.inherited_foreign_key(table, key)?.name);
     Some(own)
 }
 

@@ -79,14 +79,14 @@ impl Ddl<'_> {
         all.sort_by_key(|(pass, _)| *pass);
         for together in all.chunk_by(|(a, _), (b, _)| (*a, *b) == (Pass::Types, Pass::Types)) {
             for (_, action) in together {
-                if self.alone {
-                    self.refuse_parent_alone(name, action)?;
+                if self.only {
+                    self.check_alter_only(name, action)?;
                 }
                 self.refuse_on_inherited(name, action)?;
             }
             match together {
                 [(pass, action)] if *pass != Pass::Types => {
-                    self.alter_with_parts(name, action, false).await?
+                    self.alter_recursively(name, action, false).await?
                 }
                 types => {
                     self.set_types_below(name, &types.iter().map(|(_, action)| *action).collect::<Vec<_>>())
@@ -103,7 +103,7 @@ impl Ddl<'_> {
         let (mut todo, mut seen) = (VecDeque::from([name.clone()]), BTreeSet::from([table.oid]));
         while let Some(name) = todo.pop_front() {
             let table = self.set_types(&name, types).await?;
-            let followers = self.view().followers_of(table);
+            let followers = self.view().partitions_and_children(table);
             todo.extend(followers.iter().filter(|one| seen.insert(one.oid)).map(|one| name_of(one)));
         }
         Ok(())

@@ -7,7 +7,7 @@ use sextant_catalog::{TableInfo, identifiers, stored};
 use sextant_executor::check_row;
 use sextant_parser::ast;
 use sextant_query::Notice;
-use sextant_query::bind::Check;
+use sextant_query::bind::BoundCheck;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -35,25 +35,25 @@ impl Ddl<'_> {
             bound.columns(&mut columns);
             (column_of_check(&table, &columns), "check")
         })?;
-        let check = Check { name, condition: bound };
+        let check = BoundCheck { name, condition: bound };
         if valid {
-            self.ask_rows(&table, &check).await?;
+            self.validate_check(&table, &check).await?;
         }
-        let text = self.binder()?.kept_text(condition)?;
+        let text = self.binder()?.stored_expr_text(condition)?;
         self.db.catalog.add_check(self.txn, &table, (check.name, text), (valid, alone)).await
     }
 
     /// Validates the existing rows against the table's CHECK constraint called `name`.
-    pub(crate) async fn ask_stored_check(&mut self, table: &TableInfo, name: &str) -> SqlResult<()> {
-        let rules = self.binder()?.rules(table)?;
+    pub(crate) async fn validate_stored_check(&mut self, table: &TableInfo, name: &str) -> SqlResult<()> {
+        let rules = self.binder()?.row_constraints(table)?;
         match rules.checks.iter().find(|check| check.name == name) {
-            Some(check) => self.ask_rows(table, check).await,
+            Some(check) => self.validate_check(table, check).await,
             None => Ok(()),
         }
     }
 
     /// Scans the table and fails with 23514 if a committed row violates `check`.
-    pub(crate) async fn ask_rows(&mut self, table: &TableInfo, check: &Check) -> SqlResult<()> {
+    pub(crate) async fn validate_check(&mut self, table: &TableInfo, check: &BoundCheck) -> SqlResult<()> {
         let snapshot = self.txn.latest();
         let mut scan = TableScan::new(snapshot.clone());
         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
@@ -63,7 +63,7 @@ impl Ddl<'_> {
             for (id, bytes) in batch.iter() {
                 let row = stored::decode(table, id, bytes, |n| wanted.contains(&n)).await?;
                 let asked = check_row(table, std::slice::from_ref(check), &row, &mut cx).await;
-                asked.map_err(|error| broken(error, table, check))?;
+                asked.map_err(|error| existing_row_violation(error, table, check))?;
             }
         }
         Ok(())
@@ -83,10 +83,10 @@ impl Ddl<'_> {
             self.db.catalog.drop_foreign_key(self.txn, &table, key).await?;
         } else if let Some(index) = table.indexes.iter().find(|i| i.constraint && i.name == name).cloned() {
             let (what, on) = (format!("constraint {name} on table {}", table.name), format!("index {name}"));
-            self.release_referrers(table.oid, Some(index.oid), &[], (&what, &on), cascade).await?;
+            self.drop_referencing_keys(table.oid, Some(index.oid), &[], (&what, &on), cascade).await?;
             // The cascade may have dropped one of this table's own foreign keys.
             table = self.view().table(table.oid).cloned().unwrap_or(table);
-            self.drop_index_with_parts(&table, &index, cascade).await?;
+            self.drop_index_recursively(&table, &index, cascade).await?;
         } else {
             let message = format!("constraint \"{name}\" of relation \"{}\" does not exist", table.name);
             if !if_exists {
@@ -99,7 +99,7 @@ impl Ddl<'_> {
 }
 
 /// Converts a check violation to PostgreSQL's error for an existing row that violates a new constraint.
-pub(crate) fn broken(error: SqlError, table: &TableInfo, check: &Check) -> SqlError {
+pub(crate) fn existing_row_violation(error: SqlError, table: &TableInfo, check: &BoundCheck) -> SqlError {
     if error.sqlstate != sqlstate::CHECK_VIOLATION {
         return error;
     }
@@ -126,7 +126,7 @@ pub(crate) fn name_of_constraint(
         Some(name) => Ok(name),
         None => {
             let (columns, label) = usual();
-            let mut names = identifiers::made_up(&table.name, &columns, label);
+            let mut names = identifiers::generated_names(&table.name, &columns, label);
             Ok(names.find(|name| !table.has_constraint(name)).unwrap_or_default())
         }
     }

@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{AccessMethod, Commented, IndexInfo, KeySource, Relation, TableInfo};
-use sextant_executor::{Cx, Node, Remembered};
-use sextant_parser::ast::{At, Cluster, ObjectName};
+use sextant_catalog::{AccessMethod, IndexInfo, KeySource, ObjectAddress, Relation, TableInfo};
+use sextant_executor::{Cx, Node, SubplanCache};
+use sextant_parser::ast::{Cluster, ObjectName, SourcePosition};
 use sextant_query::bind::{Rel, SortKey};
 use sextant_query::expr::Expr;
 use sextant_query::expr::immutable::tree_of;
@@ -25,7 +25,7 @@ impl Ddl<'_> {
         }
         let (view, role) = (self.view(), self.ctx.role());
         let is_meant = |table: &&Arc<TableInfo>| {
-            marked(table).is_some() && view.owns(role, Commented::Relation(table.oid, 0))
+            marked(table).is_some() && view.owns(role, ObjectAddress::Relation(table.oid, 0))
         };
         let tables = view.relations().filter_map(|relation| match relation {
             Relation::Table(table) => Some(table),
@@ -33,7 +33,7 @@ impl Ddl<'_> {
         });
         for table in tables.filter(is_meant) {
             let parts = vec![table.schema.clone(), table.name.clone()];
-            self.cluster_table(&ObjectName { parts, at: At(0) }, None).await?;
+            self.cluster_table(&ObjectName { parts, at: SourcePosition(0) }, None).await?;
         }
         Ok(())
     }
@@ -77,9 +77,9 @@ impl Ddl<'_> {
             self.ctx.paths().rewrites,
         );
         // Use a fresh snapshot: one taken before the lock would miss rows committed since.
-        let (snapshot, remembered) = (self.txn.newest(), Remembered::default());
+        let (snapshot, remembered) = (self.txn.newest(), SubplanCache::default());
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-        let mut cx = Cx { remembered: Some(&remembered), ..plain };
+        let mut cx = Cx { subplan_cache: Some(&remembered), ..plain };
         let mut node = Node::new(&plan);
         while let Some(batch) = node.next(&mut cx).await? {
             let ids = batch.rows().filter_map(|row| row[0].as_i64()).map(|id| RowId(id.cast_unsigned()));

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::stored_expr::Spellings;
+use sextant_catalog::stored_expr::BinderResolutions;
 use sextant_catalog::{ColumnInfo, NewColumn, TableInfo, stored_expr};
 use sextant_parser::ast;
 use sextant_parser::ast::ObjectName;
@@ -15,7 +15,7 @@ use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::alter::contains_nulls;
+use super::alter::contains_nulls_error;
 use super::create::{COLUMNS_MAX, several_primary_keys};
 use crate::ddl::Ddl;
 use crate::routines::plain_cx;
@@ -29,8 +29,8 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let mut table = self.lock(name, TableLock::AccessExclusive).await?;
         let definition = self.definition(column, &table.name)?;
-        self.hold_type(definition.column.declared.as_ref()).await?;
-        self.hold_collation(definition.column.ty).await?;
+        self.lock_used_type(definition.column.declared.as_ref()).await?;
+        self.lock_collation(definition.column.ty).await?;
         let mut new = definition.column;
         if table.column(&new.name).is_some() {
             let message = format!("column \"{}\" of relation \"{}\" already exists", new.name, table.name);
@@ -72,7 +72,7 @@ impl Ddl<'_> {
         if column.generated {
             let mut wider = (*table).clone();
             wider.columns.push(column.clone());
-            column.default = Some(self.kept_generation(&wider, &column)?);
+            column.default = Some(self.generation_expression_text(&wider, &column)?);
         }
         table = self.with_column(table, column).await?;
         if let Some(sequence) = sequence {
@@ -85,7 +85,7 @@ impl Ddl<'_> {
         for (name, condition) in definition.checks {
             table = self.add_check(table, name, condition, (true, false)).await?;
         }
-        for (name, condition) in definition.alone {
+        for (name, condition) in definition.no_inherit_checks {
             table = self.add_check(table, name, condition, (true, true)).await?;
         }
         for key in definition.foreign_keys {
@@ -95,10 +95,13 @@ impl Ddl<'_> {
     }
 
     /// Validates and stores the generation expressions of a new table. This must wait until all of its columns exist.
-    pub(crate) async fn settle_generated(&mut self, mut table: Arc<TableInfo>) -> SqlResult<Arc<TableInfo>> {
+    pub(crate) async fn store_generation_expressions(
+        &mut self,
+        mut table: Arc<TableInfo>,
+    ) -> SqlResult<Arc<TableInfo>> {
         let given = table.clone();
         for (n, column) in given.live_columns().filter(|(_, column)| column.generated) {
-            let text = Some(self.kept_generation(&given, column)?);
+            let text = Some(self.generation_expression_text(&given, column)?);
             if text != column.default {
                 table = self.db.catalog.set_default(self.txn, &table, n, text).await?;
             }
@@ -107,13 +110,13 @@ impl Ddl<'_> {
     }
 
     /// Validates the generation expression of a new column and returns the text to store.
-    fn kept_generation(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<String> {
+    fn generation_expression_text(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<String> {
         let text = column.default.as_deref().unwrap_or("NULL");
         let value = stored_expr::expression(text)?;
-        let mut binder = self.binder()?.of_text(text);
-        binder.spellings = Some(Spellings::default());
+        let mut binder = self.binder()?.with_source(text);
+        binder.spellings = Some(BinderResolutions::default());
         binder.generation(table, column, &value, true)?;
-        binder.kept_text(&value)
+        binder.stored_expr_text(&value)
     }
 
     /// Locks a table, and returns it with the number of the named column.
@@ -170,7 +173,7 @@ impl Ddl<'_> {
                     generated: false,
                     identity: None,
                 };
-                Some(self.kept_default(&new, value)?)
+                Some(self.default_expression_text(&new, value)?)
             }
             None => None,
         };
@@ -201,7 +204,7 @@ impl Ddl<'_> {
         if column.not_null && column.missing.is_null() && has_rows {
             let mut changed = (*table).clone();
             changed.columns.push(column);
-            return Err(contains_nulls(&changed, n));
+            return Err(contains_nulls_error(&changed, n));
         }
         self.db.catalog.add_column(self.txn, &table, column).await
     }

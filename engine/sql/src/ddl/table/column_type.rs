@@ -5,15 +5,15 @@ use std::sync::Arc;
 use sextant_catalog::{ColumnInfo, TableInfo, stored_expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{AlterTableAction as Action, ObjectName};
-use sextant_query::bind::Declared;
+use sextant_query::bind::ResolvedType;
 use sextant_query::expr::Expr;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::foreign_key::refuse_types;
-use super::partition::refuse_of_partition_key;
+use super::foreign_key::check_foreign_key_types;
+use super::partition::refuse_partition_key_column;
 use crate::ddl::Ddl;
-use crate::ddl::sequence::{Options, ask_identity};
+use crate::ddl::sequence::{Options, check_identity_type};
 
 /// The clauses of one ALTER COLUMN TYPE action.
 #[derive(Clone, Copy)]
@@ -31,7 +31,7 @@ impl Ddl<'_> {
         let mut all = Vec::new();
         for action in actions {
             let Action::SetType { column, ty, collation, using } = action else { continue };
-            self.refuse_shaped(name, action)?;
+            self.check_row_type_changeable(name, action)?;
             let (_, n) = self.lock_column(name, column).await?;
             all.push(NewType { n, ty, collation: collation.as_ref(), using: using.as_ref() });
         }
@@ -63,34 +63,34 @@ impl Ddl<'_> {
         // The cast from char(n) to bpchar changes no value, but only bpchar stores the padding.
         let is_padded = |column: &ColumnInfo| column.ty.element().unwrap_or(column.ty).is_padded();
         let keeps_padding = |n: usize| is_padded(&table.columns[n]) == is_padded(&changed.columns[n]);
-        let changed = if values.iter().all(|(n, value)| keeps_padding(*n) && self.is_stored_alike(*n, value))
-        {
-            self.retype(table, changed, &values).await?
-        } else {
-            self.rewrite(table, changed, &values).await?
-        };
+        let changed =
+            if values.iter().all(|(n, value)| keeps_padding(*n) && self.keeps_stored_bytes(*n, value)) {
+                self.retype(table, changed, &values).await?
+            } else {
+                self.rewrite(table, changed, &values).await?
+            };
         for NewType { n, .. } in all {
             let column = &changed.columns[*n];
             if let Some(sequence) = column.identity.and_then(|_| self.sequence_of(table.oid, *n)) {
                 self.change_sequence(&sequence, &Options::of_type(column.ty)).await?;
             }
-            self.ask_keys_of(&changed, *n).await?;
+            self.revalidate_foreign_keys(&changed, *n).await?;
         }
         Ok(())
     }
 
     /// Returns a column's new type, and the expression that computes its new value from the old row.
-    async fn converted(&mut self, table: &TableInfo, new: &NewType<'_>) -> SqlResult<(Declared, Expr)> {
+    async fn converted(&mut self, table: &TableInfo, new: &NewType<'_>) -> SqlResult<(ResolvedType, Expr)> {
         let NewType { n, ty, collation, using } = *new;
-        refuse_of_partition_key(table, n, "alter")?;
+        refuse_partition_key_column(table, n, "alter")?;
         let to = self.binder()?.type_named(ty)?;
-        self.hold_type(to.user.as_ref()).await?;
-        let to = Declared { ty: self.with_collation(to.ty, collation)?, ..to };
-        self.hold_collation(to.ty).await?;
+        self.lock_used_type(to.user.as_ref()).await?;
+        let to = ResolvedType { ty: self.with_collation(to.ty, collation)?, ..to };
+        self.lock_collation(to.ty).await?;
         self.refuse_dependents(table, n)?;
         let column = &table.columns[n];
         if column.identity.is_some() {
-            ask_identity(to.ty)?;
+            check_identity_type(to.ty)?;
         }
         let value = match column.default.as_deref().filter(|_| column.generated) {
             Some(_) if using.is_some() => {
@@ -102,10 +102,10 @@ impl Ddl<'_> {
                 let column = ColumnInfo { ty: to.ty, declared: to.user.clone(), ..column.clone() };
                 self.binder()?.generation(table, &column, &stored_expr::expression(text)?, true)?
             }
-            None => self.binder()?.conversion(table, n, &to, using)?,
+            None => self.binder()?.column_type_conversion(table, n, &to, using)?,
         };
         if !column.generated {
-            self.binder()?.default_after(column, &to)?;
+            self.binder()?.check_default_for_new_type(column, &to)?;
         }
         Ok((to, value))
     }
@@ -113,13 +113,13 @@ impl Ddl<'_> {
     /// Rejects a type change of a column that a view, trigger or generated column uses.
     fn refuse_dependents(&mut self, table: &TableInfo, n: usize) -> SqlResult<()> {
         let name = &table.columns[n].name;
-        self.refuse_viewed(table.oid, n, name)?;
-        if let Some((_, trigger)) = self.triggers_naming(table, &[n])?.first() {
+        self.refuse_column_used_by_view(table.oid, n, name)?;
+        if let Some((_, trigger)) = self.triggers_using_columns(table, &[n])?.first() {
             let message = "cannot alter type of a column used in a trigger definition";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                 .detail(format!("{trigger} depends on column \"{name}\"")));
         }
-        let rules = self.binder()?.rules(table)?;
+        let rules = self.binder()?.row_constraints(table)?;
         for (generated, value) in &rules.generated {
             let mut columns = Vec::new();
             value.columns(&mut columns);
@@ -140,7 +140,7 @@ impl Ddl<'_> {
             let parent = view.table(key.parent).filter(|parent| parent.oid != changed.oid);
             let parent = parent.map_or(changed, |parent| parent);
             for (own, other) in key.columns.iter().zip(&key.parent_columns) {
-                refuse_types(&key.name, changed, *own, parent, *other)?;
+                check_foreign_key_types(&key.name, changed, *own, parent, *other)?;
             }
         }
         // Foreign keys that reference an ancestor of this partition were checked there, with the ancestor's column numbers.
@@ -149,17 +149,17 @@ impl Ddl<'_> {
         {
             let child = if child.oid == changed.oid { changed } else { &child };
             for (own, other) in key.columns.iter().zip(&key.parent_columns) {
-                refuse_types(&key.name, child, *own, changed, *other)?;
+                check_foreign_key_types(&key.name, child, *own, changed, *other)?;
             }
         }
         Ok(())
     }
 
     /// Revalidates the existing rows against the foreign keys from and to the column.
-    async fn ask_keys_of(&mut self, table: &Arc<TableInfo>, n: usize) -> SqlResult<()> {
+    async fn revalidate_foreign_keys(&mut self, table: &Arc<TableInfo>, n: usize) -> SqlResult<()> {
         for key in table.foreign_keys.iter().filter(|key| key.valid && key.columns.contains(&n)) {
             self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;
-            self.ask_keys(table, key).await?;
+            self.validate_foreign_key(table, key).await?;
         }
         let view = self.view();
         for (child, key) in view.referring(table.oid) {
@@ -169,7 +169,7 @@ impl Ddl<'_> {
                 && referred.is_some_and(|n| key.parent_columns.contains(&n))
             {
                 self.lock_oid(child.oid, TableLock::ShareRowExclusive).await?;
-                self.ask_keys(&child, &key).await?;
+                self.validate_foreign_key(&child, &key).await?;
             }
         }
         Ok(())

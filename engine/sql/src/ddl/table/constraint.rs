@@ -35,7 +35,7 @@ impl Ddl<'_> {
 
     /// Executes ADD CONSTRAINT ... USING INDEX. The existing index becomes a PRIMARY KEY or UNIQUE constraint and takes the
     /// constraint's name.
-    pub(crate) async fn key_of_index(
+    pub(crate) async fn add_constraint_using_index(
         &mut self,
         mut table: Arc<TableInfo>,
         constraint: &TableConstraint,
@@ -66,7 +66,7 @@ impl Ddl<'_> {
         if primary {
             let names: Vec<String> =
                 columns.iter().flatten().map(|n| table.columns[*n].name.clone()).collect();
-            table = self.forbid_nulls(table, names.iter().map(String::as_str)).await?;
+            table = self.set_columns_not_null(table, names.iter().map(String::as_str)).await?;
         }
         let name = constraint.name.clone().unwrap_or_else(|| own.name.clone());
         if name != own.name {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
-    ColumnInfo, Commented, ConstraintTiming, NewColumn, NewTable, SequenceInfo, TableInfo, stored_expr,
+    ColumnInfo, ConstraintTiming, NewColumn, NewTable, ObjectAddress, SequenceInfo, TableInfo, stored_expr,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{
@@ -13,12 +13,12 @@ use sextant_parser::ast::{
     TableConstraintKind, TableElement, TypeName,
 };
 use sextant_query::Notice;
-use sextant_query::bind::{Declared, is_system_column};
+use sextant_query::bind::{ResolvedType, is_system_column};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::foreign_key::ForeignSpec;
-use super::options::with_options;
+use super::foreign_key::ForeignKeySpec;
+use super::options::merge_storage_options;
 use crate::ddl::Ddl;
 use crate::ddl::index::KeySpec;
 
@@ -26,7 +26,7 @@ use crate::ddl::index::KeySpec;
 pub(crate) const COLUMNS_MAX: usize = 1600;
 
 /// A column definition, split into the column and its constraints.
-pub(crate) struct Definition<'a> {
+pub(crate) struct ColumnSpec<'a> {
     pub(crate) column: NewColumn,
     /// The sequence options, if this is a serial or identity column.
     pub(crate) sequence: Option<&'a [SequenceOption]>,
@@ -34,45 +34,46 @@ pub(crate) struct Definition<'a> {
     /// The CHECK constraints, each with its optional name.
     pub(crate) checks: Vec<(Option<String>, &'a Expr)>,
     /// The CHECK constraints that are marked NO INHERIT.
-    pub(crate) alone: Vec<(Option<String>, &'a Expr)>,
-    pub(crate) foreign_keys: Vec<ForeignSpec<'a>>,
+    pub(crate) no_inherit_checks: Vec<(Option<String>, &'a Expr)>,
+    pub(crate) foreign_keys: Vec<ForeignKeySpec<'a>>,
 }
 
 /// The columns, constraints and other parts collected for a new table.
 #[derive(Default)]
-pub(crate) struct Pieces<'a> {
+pub(crate) struct NewTableParts<'a> {
     pub(crate) columns: Vec<NewColumn>,
     /// The names of the columns that are inherited and not also defined locally.
     pub(crate) inherited: Vec<String>,
     /// The names of the columns that inherit conflicting defaults and have no local default.
-    pub(crate) disputed: Vec<String>,
+    pub(crate) conflicting_defaults: Vec<String>,
     /// The sequences of serial and identity columns, with 0-based column numbers.
     pub(crate) sequences: Vec<(usize, Arc<SequenceInfo>)>,
     pub(crate) keys: Vec<KeySpec>,
     pub(crate) checks: Vec<(Option<String>, Cow<'a, Expr>)>,
     /// The CHECK constraints that are marked NO INHERIT.
-    pub(crate) alone: Vec<(Option<String>, &'a Expr)>,
-    pub(crate) foreign_keys: Vec<ForeignSpec<'a>>,
+    pub(crate) no_inherit_checks: Vec<(Option<String>, &'a Expr)>,
+    pub(crate) foreign_keys: Vec<ForeignKeySpec<'a>>,
     pub(crate) partition_by: Option<&'a ast::PartitionBy>,
     /// The column comments, with 0-based column numbers.
     pub(crate) comments: Vec<(usize, Arc<str>)>,
 }
 
 /// Returns error 42701 for a column that is specified more than once.
-pub(crate) fn twice(name: &str) -> SqlError {
+pub(crate) fn duplicate_column_error(name: &str) -> SqlError {
     SqlError::new(sqlstate::DUPLICATE_COLUMN, format!("column \"{name}\" specified more than once"))
 }
 
 impl Ddl<'_> {
     pub(crate) async fn create_table(&mut self, create: &CreateTable) -> SqlResult<()> {
-        refuse_rare(create)?;
-        let options = with_options(Vec::new(), &create.options, false)?;
-        let (namespace, name) = self.place_for(create.persistence, &create.name).await?;
+        check_storage_clauses(create)?;
+        let options = merge_storage_options(Vec::new(), &create.options, false)?;
+        let (namespace, name) = self.creation_namespace_for(create.persistence, &create.name).await?;
         if self.is_taken(namespace, &name, create.if_not_exists)? {
             return Ok(());
         }
         self.refuse_type_name(namespace, &name)?;
-        let mut pieces = Pieces { partition_by: create.partition_by.as_ref(), ..Pieces::default() };
+        let mut pieces =
+            NewTableParts { partition_by: create.partition_by.as_ref(), ..NewTableParts::default() };
         let parent = match &create.partition_of {
             Some((parent, bound)) => {
                 let parent = self.lock_partitioned(parent, TableLock::AccessExclusive).await?;
@@ -91,7 +92,7 @@ impl Ddl<'_> {
             match element {
                 TableElement::Column(column) if column.ty.is_none() && (parent.is_some() || of_type != 0) => {
                     if refined.contains(&column.name.as_str()) {
-                        return Err(twice(&column.name));
+                        return Err(duplicate_column_error(&column.name));
                     }
                     refined.push(&column.name);
                     let of = if parent.is_some() { "partitions" } else { "typed tables" };
@@ -104,14 +105,14 @@ impl Ddl<'_> {
                 TableElement::Constraint(constraint) => add_constraint(constraint, &mut pieces)?,
             }
         }
-        if let Some(column) = pieces.disputed.first() {
+        if let Some(column) = pieces.conflicting_defaults.first() {
             let message = format!("column \"{column}\" inherits conflicting default values");
             return Err(SqlError::new("42611", message)
                 .hint("To resolve the conflict, specify a default explicitly."));
         }
         let merged = self.merge_checks(&name, &mut pieces)?;
         if let Some(((parent, _), _)) = &parent {
-            self.refuse_mixed(&parent.name, (namespace, parent.namespace), "create")?;
+            self.refuse_mixed_persistence(&parent.name, (namespace, parent.namespace), "create")?;
         }
         if pieces.columns.len() > COLUMNS_MAX {
             let message = format!("tables can have at most {COLUMNS_MAX} columns");
@@ -122,17 +123,18 @@ impl Ddl<'_> {
         let mut table = self.make_table(new, pieces).await?;
         if !inherits.is_empty() {
             let is_own = |name: &str| !inherited.iter().any(|column| column == name);
-            table = self.keep_as_own(&table, is_own, |name| merged.iter().any(|check| check == name)).await?;
+            table =
+                self.mark_as_local(&table, is_own, |name| merged.iter().any(|check| check == name)).await?;
             table = self.set_parents(&table, inherits).await?;
         }
         if let Some(((parent, by), bound)) = parent {
-            table = self.join_partition((&parent, &by), table, bound).await?;
+            table = self.make_partition_of((&parent, &by), table, bound).await?;
         }
         self.note_on_commit(table.oid, create.on_commit, create.persistence)
     }
 
     /// Merges inherited CHECK constraints with identical ones of the same name. Returns the names of the merged constraints.
-    fn merge_checks<'a>(&mut self, table: &str, pieces: &mut Pieces<'a>) -> SqlResult<Vec<String>> {
+    fn merge_checks<'a>(&mut self, table: &str, pieces: &mut NewTableParts<'a>) -> SqlResult<Vec<String>> {
         let mut names = Vec::new();
         let mut merged: Vec<(Option<String>, Cow<'a, Expr>)> = Vec::with_capacity(pieces.checks.len());
         for (name, condition) in std::mem::take(&mut pieces.checks) {
@@ -155,7 +157,12 @@ impl Ddl<'_> {
     }
 
     /// Adds the columns and CHECK constraints of a new partition's parent to `pieces`.
-    fn add_parent(&mut self, parent: &TableInfo, name: &str, pieces: &mut Pieces<'_>) -> SqlResult<()> {
+    fn add_parent(
+        &mut self,
+        parent: &TableInfo,
+        name: &str,
+        pieces: &mut NewTableParts<'_>,
+    ) -> SqlResult<()> {
         let renamed = |text: &str| rename(text, Renaming::Table { from: &parent.name, to: name });
         for (_, column) in parent.live_columns() {
             pieces.columns.push(NewColumn {
@@ -185,7 +192,7 @@ impl Ddl<'_> {
         &mut self,
         column: &'a ast::ColumnDefinition,
         of: &str,
-        pieces: &mut Pieces<'a>,
+        pieces: &mut NewTableParts<'a>,
     ) -> SqlResult<()> {
         let own = pieces.columns.iter().position(|own| own.name == column.name).ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_COLUMN, format!("column \"{}\" does not exist", column.name))
@@ -195,11 +202,11 @@ impl Ddl<'_> {
                 Kind::NotNull => pieces.columns[own].not_null = true,
                 Kind::Null => {}
                 Kind::Default(value) => {
-                    let text = self.kept_default(&pieces.columns[own], value)?;
+                    let text = self.default_expression_text(&pieces.columns[own], value)?;
                     pieces.columns[own].default = Some(text);
                 }
                 Kind::Check { condition, no_inherit: true } => {
-                    pieces.alone.push((constraint.name.clone(), condition));
+                    pieces.no_inherit_checks.push((constraint.name.clone(), condition));
                 }
                 Kind::Check { condition, .. } => {
                     pieces.checks.push((constraint.name.clone(), Cow::Borrowed(condition)));
@@ -215,7 +222,7 @@ impl Ddl<'_> {
                 }
                 Kind::References(references) => {
                     let columns = vec![column.name.clone()];
-                    let key = ForeignSpec::new(&constraint.name, columns, references, constraint.timing);
+                    let key = ForeignKeySpec::new(&constraint.name, columns, references, constraint.timing);
                     pieces.foreign_keys.push(key);
                 }
                 Kind::Identity { .. } | Kind::Generated(_) => {
@@ -233,14 +240,14 @@ impl Ddl<'_> {
         &mut self,
         column: &'a ast::ColumnDefinition,
         (namespace, table): (u32, &str),
-        pieces: &mut Pieces<'a>,
+        pieces: &mut NewTableParts<'a>,
     ) -> SqlResult<()> {
         let mut definition = self.definition(column, table)?;
-        self.hold_type(definition.column.declared.as_ref()).await?;
-        self.hold_collation(definition.column.ty).await?;
-        let inherited = self.merge_own(&definition.column, pieces)?;
+        self.lock_used_type(definition.column.declared.as_ref()).await?;
+        self.lock_collation(definition.column.ty).await?;
+        let inherited = self.merge_local_column(&definition.column, pieces)?;
         if inherited.is_none() && pieces.columns.iter().any(|other| other.name == definition.column.name) {
-            return Err(twice(&definition.column.name));
+            return Err(duplicate_column_error(&definition.column.name));
         }
         let at = inherited.unwrap_or(pieces.columns.len());
         if inherited.is_some_and(|at| pieces.columns[at].generated) {
@@ -270,7 +277,7 @@ impl Ddl<'_> {
         pieces.keys.append(&mut definition.keys);
         let checks = definition.checks.into_iter();
         pieces.checks.extend(checks.map(|(name, condition)| (name, Cow::Borrowed(condition))));
-        pieces.alone.append(&mut definition.alone);
+        pieces.no_inherit_checks.append(&mut definition.no_inherit_checks);
         pieces.foreign_keys.append(&mut definition.foreign_keys);
         match inherited {
             Some(at) => {
@@ -280,7 +287,7 @@ impl Ddl<'_> {
                     definition.column.default = known.default.take();
                     definition.column.generated = known.generated;
                 } else {
-                    pieces.disputed.retain(|name| *name != known.name);
+                    pieces.conflicting_defaults.retain(|name| *name != known.name);
                 }
                 *known = definition.column;
             }
@@ -290,7 +297,11 @@ impl Ddl<'_> {
     }
 
     /// Creates a table with the collected columns, indexes and constraints.
-    async fn make_table(&mut self, new: NewTable, mut pieces: Pieces<'_>) -> SqlResult<Arc<TableInfo>> {
+    async fn make_table(
+        &mut self,
+        new: NewTable,
+        mut pieces: NewTableParts<'_>,
+    ) -> SqlResult<Arc<TableInfo>> {
         if pieces.keys.iter().filter(|k| k.primary).count() > 1 {
             return Err(several_primary_keys(&new.name));
         }
@@ -307,7 +318,7 @@ impl Ddl<'_> {
             let changed = TableInfo { partitioning, ..(*table).clone() };
             table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
         }
-        table = self.settle_generated(table).await?;
+        table = self.store_generation_expressions(table).await?;
         pieces.keys.sort_by_key(|k| !k.primary);
         for key in KeySpec::distinct(pieces.keys) {
             table = self.add_index(&table, key).await?;
@@ -317,7 +328,7 @@ impl Ddl<'_> {
         for (name, condition) in pieces.checks {
             table = self.add_check(table, name, &condition, (true, false)).await?;
         }
-        for (name, condition) in pieces.alone {
+        for (name, condition) in pieces.no_inherit_checks {
             table = self.add_check(table, name, condition, (true, true)).await?;
         }
         for key in pieces.foreign_keys {
@@ -327,7 +338,7 @@ impl Ddl<'_> {
             self.db.catalog.own_sequence(self.txn, &sequence, table.oid, n).await?;
         }
         for (n, text) in pieces.comments {
-            let on = Commented::Relation(table.oid, n as i32 + 1);
+            let on = ObjectAddress::Relation(table.oid, n as i32 + 1);
             self.db.catalog.comment(self.txn, on, Some(&text)).await?;
         }
         Ok(table)
@@ -337,7 +348,7 @@ impl Ddl<'_> {
         &mut self,
         column: &'a ast::ColumnDefinition,
         table: &str,
-    ) -> SqlResult<Definition<'a>> {
+    ) -> SqlResult<ColumnSpec<'a>> {
         let name = &column.name;
         if is_system_column(name) {
             let message = format!("column name \"{name}\" conflicts with a system column name");
@@ -350,7 +361,7 @@ impl Ddl<'_> {
         }
         let serial = serial(ty);
         let declared = match serial {
-            Some(ty) => Declared { ty, user: None },
+            Some(ty) => ResolvedType { ty, user: None },
             None => self.binder()?.type_named(ty)?,
         };
         if declared.ty.oid == oids::UNKNOWN {
@@ -358,8 +369,8 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
         let ty = self.with_collation(declared.ty, column.collation.as_ref())?;
-        let declared = Declared { ty, ..declared };
-        let mut definition = Definition {
+        let declared = ResolvedType { ty, ..declared };
+        let mut definition = ColumnSpec {
             column: NewColumn {
                 name: name.clone(),
                 ty: declared.ty,
@@ -372,7 +383,7 @@ impl Ddl<'_> {
             sequence: serial.map(|_| &[][..]),
             keys: Vec::new(),
             checks: Vec::new(),
-            alone: Vec::new(),
+            no_inherit_checks: Vec::new(),
             foreign_keys: Vec::new(),
         };
         let (mut generation, mut nullable) = (None, None);
@@ -396,7 +407,8 @@ impl Ddl<'_> {
                     return Err(SqlError::syntax(message));
                 }
                 Kind::Default(value) => {
-                    definition.column.default = Some(self.kept_default(&definition.column, value)?);
+                    definition.column.default =
+                        Some(self.default_expression_text(&definition.column, value)?);
                 }
                 Kind::Identity { .. } if definition.column.identity.is_some() => {
                     let message = format!(
@@ -429,12 +441,13 @@ impl Ddl<'_> {
                     generation = Some(value);
                 }
                 Kind::Check { condition, no_inherit } => {
-                    let list = if *no_inherit { &mut definition.alone } else { &mut definition.checks };
+                    let list =
+                        if *no_inherit { &mut definition.no_inherit_checks } else { &mut definition.checks };
                     list.push((given.clone(), condition));
                 }
                 Kind::References(references) => {
                     let columns = vec![name.clone()];
-                    let key = ForeignSpec::new(given, columns, references, constraint.timing);
+                    let key = ForeignKeySpec::new(given, columns, references, constraint.timing);
                     definition.foreign_keys.push(key);
                 }
             }
@@ -456,7 +469,7 @@ impl Ddl<'_> {
                 (Some(_), _) => "default",
                 (None, Some(_)) => "identity",
                 (None, None) => {
-                    column.default = Some(self.binder()?.kept_text(value)?);
+                    column.default = Some(self.binder()?.stored_expr_text(value)?);
                     return Ok(definition);
                 }
             };
@@ -470,7 +483,7 @@ impl Ddl<'_> {
     }
 
     /// Validates a DEFAULT expression and returns the text to store in the catalog.
-    pub(crate) fn kept_default(&mut self, column: &NewColumn, value: &Expr) -> SqlResult<String> {
+    pub(crate) fn default_expression_text(&mut self, column: &NewColumn, value: &Expr) -> SqlResult<String> {
         let info =
             ColumnInfo { declared: column.declared.clone(), ..ColumnInfo::of_type(&column.name, column.ty) };
         self.binder()?.new_default(&info, value).map_err(|e| match e.sqlstate {
@@ -483,7 +496,7 @@ impl Ddl<'_> {
             }
             _ => e,
         })?;
-        self.binder()?.kept_text(value)
+        self.binder()?.stored_expr_text(value)
     }
 }
 
@@ -524,7 +537,7 @@ pub(crate) fn table_key(constraint: &TableConstraint) -> SqlResult<KeySpec> {
 }
 
 fn refuse_parameters(parameters: &IndexParameters) -> SqlResult<()> {
-    with_options(Vec::new(), &parameters.options, true)?;
+    merge_storage_options(Vec::new(), &parameters.options, true)?;
     refuse_tablespace(parameters.tablespace.as_ref())
 }
 
@@ -562,17 +575,17 @@ pub(crate) fn no_key_column(name: &str) -> SqlError {
 }
 
 /// Adds a table constraint to `pieces`.
-fn add_constraint<'a>(constraint: &'a TableConstraint, pieces: &mut Pieces<'a>) -> SqlResult<()> {
+fn add_constraint<'a>(constraint: &'a TableConstraint, pieces: &mut NewTableParts<'a>) -> SqlResult<()> {
     let name = &constraint.name;
     match &constraint.kind {
         TableConstraintKind::Check { condition, no_inherit: true } => {
-            pieces.alone.push((name.clone(), condition));
+            pieces.no_inherit_checks.push((name.clone(), condition));
         }
         TableConstraintKind::Check { condition, .. } => {
             pieces.checks.push((name.clone(), Cow::Borrowed(condition)));
         }
         TableConstraintKind::ForeignKey { columns, references } => {
-            let key = ForeignSpec::new(name, columns.clone(), references, constraint.timing);
+            let key = ForeignKeySpec::new(name, columns.clone(), references, constraint.timing);
             pieces.foreign_keys.push(key);
         }
         _ => pieces.keys.push(table_key(constraint)?),
@@ -588,6 +601,6 @@ pub(crate) fn refuse_storage(access_method: Option<&str>, tablespace: Option<&St
     refuse_tablespace(tablespace)
 }
 
-fn refuse_rare(create: &CreateTable) -> SqlResult<()> {
+fn check_storage_clauses(create: &CreateTable) -> SqlResult<()> {
     refuse_storage(create.access_method.as_deref(), create.tablespace.as_ref())
 }

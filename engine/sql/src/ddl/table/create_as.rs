@@ -3,16 +3,16 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{FIRST_USER_OID, Meant, NewColumn, NewTable, TableInfo, ViewInfo, relation};
-use sextant_executor::subquery::Before;
-use sextant_executor::{Cx, Node, Remembered};
+use sextant_catalog::{FIRST_USER_OID, NewColumn, NewTable, TableInfo, ViewInfo, ViewReference, relation};
+use sextant_executor::subquery::InitPlans;
+use sextant_executor::{Cx, Node, SubplanCache};
 use sextant_parser::ast::{CreateTableAs, CreateTableSource, Query};
 use sextant_query::bind::Rel;
 use sextant_query::{Column, plan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
-use super::options::with_options;
+use super::options::merge_storage_options;
 use crate::ddl::Ddl;
 use crate::ddl::collation::refuse_indeterminate;
 use crate::prepare::lock_tables;
@@ -20,23 +20,23 @@ use crate::routines::plain_cx;
 
 /// The query that supplies a relation's rows.
 #[derive(Clone, Copy)]
-pub(crate) enum Asked<'q> {
+pub(crate) enum SourceQuery<'q> {
     /// The query of CREATE TABLE AS or SELECT INTO.
     Query(&'q Query),
     /// The query of a new materialized view, which is also stored in the catalog.
-    Kept(&'q Query),
+    NewView(&'q Query),
     /// The stored query of an existing view.
     View(&'q Arc<ViewInfo>),
 }
 
 /// A bound query whose tables are locked.
-pub(crate) struct Source {
+pub(crate) struct BoundSource {
     pub(crate) rel: Rel,
     pub(crate) columns: Vec<Column>,
-    pub(crate) before: Before,
+    pub(crate) before: InitPlans,
     pub(crate) tables: Vec<(u32, TableLock)>,
     /// The resolved names, if the query will be stored in the catalog.
-    pub(crate) meant: Vec<Meant>,
+    pub(crate) resolved_names: Vec<ViewReference>,
 }
 
 impl Ddl<'_> {
@@ -47,19 +47,19 @@ impl Ddl<'_> {
         };
         let tag = if create.materialized_view { "CREATE MATERIALIZED VIEW" } else { "CREATE TABLE AS" };
         super::create::refuse_storage(create.access_method.as_deref(), create.tablespace.as_ref())?;
-        let options = with_options(Vec::new(), &create.options, false)?;
-        let (namespace, name) = self.place_for(create.persistence, &create.name).await?;
+        let options = merge_storage_options(Vec::new(), &create.options, false)?;
+        let (namespace, name) = self.creation_namespace_for(create.persistence, &create.name).await?;
         if self.is_taken(namespace, &name, create.if_not_exists)? {
             return Ok(Cow::Borrowed(tag));
         }
         self.refuse_type_name(namespace, &name)?;
         let (source, materialized) = match create.materialized_view {
             true => self.source_of_view(create, query).await.map(|(source, of)| (source, Some(of)))?,
-            false => (self.source(Asked::Query(query)).await?, None),
+            false => (self.source(SourceQuery::Query(query)).await?, None),
         };
         let columns = self.columns_of(&source.columns, &create.columns)?;
         for column in &columns {
-            self.hold_collation(column.ty).await?;
+            self.lock_collation(column.ty).await?;
         }
         let new = NewTable { namespace, name, columns, options, materialized, of_type: 0 };
         let table = self.db.catalog.create_table(self.txn, new).await?;
@@ -71,26 +71,33 @@ impl Ddl<'_> {
         Ok(Cow::Owned(format!("SELECT {rows}")))
     }
 
-    pub(crate) async fn source(&mut self, asked: Asked<'_>) -> SqlResult<Source> {
+    pub(crate) async fn source(&mut self, asked: SourceQuery<'_>) -> SqlResult<BoundSource> {
         loop {
             let (version, rewrites) = (self.view().version, self.ctx.paths().rewrites);
             let (tables, source) = {
                 let params = self.params;
                 let mut binder = self.binder()?;
                 let bound = match asked {
-                    Asked::Query(query) => {
-                        (binder.variables, binder.used) = (params.variables.cloned(), params.used.to_vec());
+                    SourceQuery::Query(query) => {
+                        (binder.variables, binder.used_variables) =
+                            (params.variables.cloned(), params.used.to_vec());
                         binder.query(query).map(|bound| (bound, Vec::new()))
                     }
-                    Asked::Kept(query) => binder.view_query(query),
-                    Asked::View(view) => binder.rows_of_view(view).map(|bound| (bound, Vec::new())),
+                    SourceQuery::NewView(query) => binder.view_query(query),
+                    SourceQuery::View(view) => binder.rows_of_view(view).map(|bound| (bound, Vec::new())),
                 };
-                let bound = bound.and_then(|bound| binder.check_rights().map(|()| bound));
+                let bound = bound.and_then(|bound| binder.check_privileges().map(|()| bound));
                 let of_user = binder.tables.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
                 let tables: Vec<_> = of_user.copied().collect();
                 let source = bound.map(|(bound, meant)| {
-                    let before = Before::new(binder.subqueries, binder.changes, rewrites);
-                    Source { rel: bound.rel, columns: bound.columns, before, tables: tables.clone(), meant }
+                    let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, rewrites);
+                    BoundSource {
+                        rel: bound.rel,
+                        columns: bound.columns,
+                        before,
+                        tables: tables.clone(),
+                        resolved_names: meant,
+                    }
                 });
                 (tables, source)
             };
@@ -135,14 +142,14 @@ impl Ddl<'_> {
     }
 
     /// Inserts the rows of a query into a table without maintaining its indexes. Returns the row count.
-    pub(crate) async fn fill(&mut self, table: &TableInfo, source: Source) -> SqlResult<u64> {
+    pub(crate) async fn fill(&mut self, table: &TableInfo, source: BoundSource) -> SqlResult<u64> {
         let plan = plan::plan(source.rel, self.ctx.paths().rewrites);
         let snapshot = self.txn.snapshot();
-        let remembered = Remembered::default();
+        let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-        let mut cx = Cx { params: self.params.values, remembered: Some(&remembered), ..plain };
+        let mut cx = Cx { params: self.params.values, subplan_cache: Some(&remembered), ..plain };
         let answers = source.before.run(&mut cx, None).await?;
-        let mut cx = Cx { subqueries: &answers, ..cx.part() };
+        let mut cx = Cx { subqueries: &answers, ..cx.reborrow() };
         let (mut node, mut count) = (Node::new(&plan), 0);
         while let Some(batch) = node.next(&mut cx).await? {
             relation::insert_unindexed(cx.txn, table, &batch).await?;

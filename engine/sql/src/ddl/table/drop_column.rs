@@ -12,9 +12,9 @@ use sextant_query::expr::Expr;
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::partition::refuse_of_partition_key;
+use super::partition::refuse_partition_key_column;
 use crate::ddl::Ddl;
-use crate::ddl::cascade::others_depend;
+use crate::ddl::cascade::dependent_objects_error;
 
 /// Whether a stored expression reads one of the columns. An expression that no longer binds must not prevent a column from being
 /// dropped.
@@ -41,18 +41,18 @@ impl Ddl<'_> {
             self.notices.push(Notice::note(format!("{message}, skipping")));
             return Ok(());
         };
-        refuse_of_partition_key(&table, n, "drop")?;
-        let mut gone = self.computed_of(&table, n, cascade)?;
+        refuse_partition_key_column(&table, n, "drop")?;
+        let mut gone = self.dependent_generated_columns(&table, n, cascade)?;
         gone.push(n);
         for n in &gone {
             let what = format!("column {} of table {}", table.columns[*n].name, table.name);
-            self.release_views(table.oid, Some(*n), &what, &[], cascade).await?;
+            self.drop_dependent_views(table.oid, Some(*n), &what, &[], cascade).await?;
         }
         let what = format!("column {name} of table {}", table.name);
-        self.release_triggers(&table, &gone, &what, cascade).await?;
+        self.drop_dependent_triggers(&table, &gone, &what, cascade).await?;
         for index in table.indexes.iter().filter(|index| index.inputs.contains(&n)) {
             let concerned = (what.as_str(), what.as_str());
-            self.release_referrers(table.oid, Some(index.oid), &[table.oid], concerned, cascade).await?;
+            self.drop_referencing_keys(table.oid, Some(index.oid), &[table.oid], concerned, cascade).await?;
         }
         // The dropped foreign keys may include the table's own.
         table = self.view().table(table.oid).cloned().unwrap_or(table);
@@ -62,17 +62,17 @@ impl Ddl<'_> {
     }
 
     /// Drops the triggers that use a dropped column, or fails with 2BP01 without `cascade`.
-    async fn release_triggers(
+    async fn drop_dependent_triggers(
         &mut self,
         table: &TableInfo,
         gone: &[usize],
         what: &str,
         cascade: bool,
     ) -> SqlResult<()> {
-        let needed = self.triggers_naming(table, gone)?;
+        let needed = self.triggers_using_columns(table, gone)?;
         if !needed.is_empty() && !cascade {
             let lines = needed.iter().map(|(_, trigger)| format!("{trigger} depends on {what}"));
-            return Err(others_depend(what, lines));
+            return Err(dependent_objects_error(what, lines));
         }
         for (oid, trigger) in needed {
             self.notices.push(Notice::note(format!("drop cascades to {trigger}")));
@@ -82,7 +82,12 @@ impl Ddl<'_> {
     }
 
     /// Returns the generated columns that depend on column `n`. Fails with 2BP01 if there are any and `cascade` is not set.
-    fn computed_of(&mut self, table: &TableInfo, n: usize, cascade: bool) -> SqlResult<Vec<usize>> {
+    fn dependent_generated_columns(
+        &mut self,
+        table: &TableInfo,
+        n: usize,
+        cascade: bool,
+    ) -> SqlResult<Vec<usize>> {
         let mut computed = Vec::new();
         for (generated, column) in table.live_columns().filter(|(_, column)| column.generated) {
             if reads_any(self.binder()?.stored_generation(table, column), &[n]) {
@@ -94,7 +99,7 @@ impl Ddl<'_> {
         let depend: Vec<String> = computed.iter().map(|n| of_table(*n)).collect();
         if !depend.is_empty() && !cascade {
             let lines = depend.iter().map(|one| format!("{one} depends on {own}"));
-            return Err(others_depend(&own, lines));
+            return Err(dependent_objects_error(&own, lines));
         }
         self.notices.extend(depend.iter().map(|one| Notice::note(format!("drop cascades to {one}"))));
         Ok(computed)

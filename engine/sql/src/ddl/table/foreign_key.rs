@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use sextant_catalog::{ForeignAction, ForeignKeyInfo, IndexInfo, NewForeignKey, Relation, TableInfo, stored};
-use sextant_executor::{is_there, key_to_ask, must_not_be_needed};
+use sextant_executor::{check_key_visible, check_not_referenced, referenced_key};
 use sextant_parser::ast;
 use sextant_parser::ast::{ForeignKeyAction, ForeignKeyMatch, References};
-use sextant_query::bind::same_keys;
+use sextant_query::bind::are_key_compatible;
 use sextant_query::expr::cast::{Context, context};
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
@@ -15,25 +15,25 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::check::name_of_constraint;
 use super::create::timing;
 use crate::ddl::Ddl;
-use crate::ddl::cascade::others_depend;
+use crate::ddl::cascade::dependent_objects_error;
 use crate::routines::plain_cx;
 
 /// The specification of a foreign key to create.
-pub(crate) struct ForeignSpec<'a> {
+pub(crate) struct ForeignKeySpec<'a> {
     name: Option<String>,
     columns: Vec<String>,
     references: &'a References,
     timing: ast::ConstraintTiming,
 }
 
-impl<'a> ForeignSpec<'a> {
+impl<'a> ForeignKeySpec<'a> {
     pub(crate) fn new(
         name: &Option<String>,
         columns: Vec<String>,
         references: &'a References,
         timing: ast::ConstraintTiming,
-    ) -> ForeignSpec<'a> {
-        ForeignSpec { name: name.clone(), columns, references, timing }
+    ) -> ForeignKeySpec<'a> {
+        ForeignKeySpec { name: name.clone(), columns, references, timing }
     }
 }
 
@@ -42,7 +42,7 @@ impl Ddl<'_> {
     pub(crate) async fn add_foreign_key(
         &mut self,
         table: Arc<TableInfo>,
-        spec: ForeignSpec<'_>,
+        spec: ForeignKeySpec<'_>,
         valid: bool,
     ) -> SqlResult<Arc<TableInfo>> {
         let references = spec.references;
@@ -51,7 +51,10 @@ impl Ddl<'_> {
             // This lock prevents the removal of referenced keys while the rows are validated.
             _ => {
                 let lock = TableLock::ShareRowExclusive;
-                self.lock_if(&references.table, lock, |ddl, parent| ddl.may_refer_to_any(parent)).await?
+                self.lock_with_check(&references.table, lock, |ddl, parent| {
+                    ddl.check_any_references_privilege(parent)
+                })
+                .await?
             }
         };
         self.lock_with_partitions(parent.oid, TableLock::ShareRowExclusive).await?;
@@ -62,7 +65,7 @@ impl Ddl<'_> {
         let columns = columns_of(&table, &spec.columns)?;
         let (index, parent_columns) = referred(&parent, &references.columns)?;
         if parent.oid != table.oid {
-            self.may_refer(parent.oid, &parent_columns)?;
+            self.check_references_privilege(parent.oid, &parent_columns)?;
         }
         if columns.len() != parent_columns.len() {
             let message = "number of referencing and referenced columns for foreign key disagree";
@@ -73,7 +76,7 @@ impl Ddl<'_> {
         let usual = || (spec.columns.join("_"), "fkey");
         let name = name_of_constraint(&table, spec.name, usual)?;
         for (own, other) in columns.iter().zip(&parent_columns) {
-            refuse_types(&name, &table, *own, &parent, *other)?;
+            check_foreign_key_types(&name, &table, *own, &parent, *other)?;
         }
         let new = NewForeignKey {
             name,
@@ -91,19 +94,19 @@ impl Ddl<'_> {
         refuse_generated(&table, &new)?;
         let table = self.db.catalog.add_foreign_key(self.txn, &table, new).await?;
         if let Some(key) = table.foreign_keys.last().filter(|key| key.valid) {
-            self.ask_keys(&table, key).await?;
+            self.validate_foreign_key(&table, key).await?;
         }
         Ok(table)
     }
 
     /// Validates the existing rows against a foreign key. No row locks are needed: both tables are read with one snapshot, and
     /// later writers enforce the constraint.
-    pub(crate) async fn ask_keys(
+    pub(crate) async fn validate_foreign_key(
         &mut self,
         table: &Arc<TableInfo>,
         key: &Arc<ForeignKeyInfo>,
     ) -> SqlResult<()> {
-        let link = self.binder()?.link(table.clone(), key)?;
+        let link = self.binder()?.bind_foreign_key(table.clone(), key)?;
         let latest = self.txn.latest();
         let mut scan = TableScan::new(latest.clone());
         let mut batch = RowBatch::new();
@@ -113,9 +116,9 @@ impl Ddl<'_> {
             for (id, bytes) in batch.iter() {
                 let wanted = |n| link.key.columns.contains(&n);
                 let row = stored::decode(table, id, bytes, wanted).await?;
-                let Some(key) = key_to_ask(&link, &row)? else { continue };
+                let Some(key) = referenced_key(&link, &row)? else { continue };
                 if last.as_ref() != Some(&key) {
-                    is_there(&link, &key, &latest).await?;
+                    check_key_visible(&link, &key, &latest).await?;
                     last = Some(key);
                 }
             }
@@ -124,9 +127,10 @@ impl Ddl<'_> {
     }
 
     /// Fails with 23503 if a foreign key references a row of a partition that is being detached.
-    pub(crate) async fn refuse_referred(&mut self, table: &Arc<TableInfo>) -> SqlResult<()> {
+    pub(crate) async fn check_partition_unreferenced(&mut self, table: &Arc<TableInfo>) -> SqlResult<()> {
         let parts = self.view().partitions(table);
-        let referential = self.binder()?.linked(table, parts.as_deref(), |_, _, _| true)?;
+        let referential =
+            self.binder()?.filtered_foreign_key_graph(table, parts.as_deref(), |_, _, _| true)?;
         let view = self.view();
         let detached = view.with_descendants(table.oid);
         for linked in referential.tables.values().filter(|linked| detached.contains(&linked.table.oid)) {
@@ -142,10 +146,10 @@ impl Ddl<'_> {
             while scan.next_batch(&linked.table.store, &mut batch).await? {
                 for (id, bytes) in batch.iter() {
                     let row = stored::decode(&linked.table, id, bytes, |_| true).await?;
-                    for link in linked.referred.iter().filter(|link| above.contains(&link.key.oid)) {
+                    for link in linked.incoming.iter().filter(|link| above.contains(&link.key.oid)) {
                         let snapshot = self.txn.snapshot();
                         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-                        must_not_be_needed(link, &link.key_of(&row), ForeignAction::Restrict, &mut cx)
+                        check_not_referenced(link, &link.key_of(&row), ForeignAction::Restrict, &mut cx)
                             .await?;
                     }
                 }
@@ -156,7 +160,7 @@ impl Ddl<'_> {
 
     /// Drops the foreign keys that reference a dropped table or index, or fails with 2BP01 without `cascade`. `what` describes the
     /// dropped object, and `on` the object that the keys depend on.
-    pub(crate) async fn release_referrers(
+    pub(crate) async fn drop_referencing_keys(
         &mut self,
         parent: u32,
         index: Option<u32>,
@@ -177,7 +181,7 @@ impl Ddl<'_> {
             .collect();
         if !cascade && !depend.is_empty() {
             let lines = depend.iter().map(|one| format!("{one} depends on {on}"));
-            return Err(others_depend(what, lines));
+            return Err(dependent_objects_error(what, lines));
         }
         self.note_cascade(&depend);
         for (child, key) in others {
@@ -290,7 +294,7 @@ fn refuse_deferrable(index: &IndexInfo, what: &str, parent: &TableInfo) -> SqlRe
 }
 
 /// Checks that a referencing column is comparable with the referenced column, either directly or through an implicit cast.
-pub(crate) fn refuse_types(
+pub(crate) fn check_foreign_key_types(
     name: &str,
     table: &TableInfo,
     own: usize,
@@ -299,7 +303,7 @@ pub(crate) fn refuse_types(
 ) -> SqlResult<()> {
     let (own, other) = (&table.columns[own], &parent.columns[other]);
     let (a, b) = (own.ty, other.ty);
-    if same_keys(a, b) || context(a, b) == Some(Context::Implicit) {
+    if are_key_compatible(a, b) || context(a, b) == Some(Context::Implicit) {
         return Ok(());
     }
     let message = format!("foreign key constraint \"{name}\" cannot be implemented");

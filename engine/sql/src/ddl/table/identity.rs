@@ -5,7 +5,7 @@ use sextant_parser::ast::{ObjectName, SequenceOption};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
-use crate::ddl::sequence::{Options, ask_identity};
+use crate::ddl::sequence::{Options, check_identity_type};
 
 fn refused(table: &TableInfo, n: usize, what: &str) -> SqlError {
     let message = format!("column \"{}\" of relation \"{}\" {what}", table.columns[n].name, table.name);
@@ -23,7 +23,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let (table, n) = self.lock_column(name, column).await?;
         let info = &table.columns[n];
-        ask_identity(info.ty)?;
+        check_identity_type(info.ty)?;
         match () {
             () if !info.not_null => {
                 return Err(refused(&table, n, "must be declared NOT NULL before identity can be added"));
@@ -82,7 +82,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let (table, n) = self.lock_column(name, column).await?;
         if table.columns[n].identity.is_none() {
-            return self.skip_or(refused(&table, n, "is not an identity column"), if_exists);
+            return self.skip_or_fail(refused(&table, n, "is not an identity column"), if_exists);
         }
         let mut changed = (*table).clone();
         (changed.columns[n].identity, changed.columns[n].default) = (None, None);
@@ -102,7 +102,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let (table, n) = self.lock_column(name, column).await?;
         if !table.columns[n].generated {
-            return self.skip_or(refused(&table, n, "is not a stored generated column"), if_exists);
+            return self.skip_or_fail(refused(&table, n, "is not a stored generated column"), if_exists);
         }
         let mut changed = (*table).clone();
         (changed.columns[n].generated, changed.columns[n].default) = (false, None);

@@ -11,7 +11,7 @@ use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::create::Pieces;
+use super::create::NewTableParts;
 use crate::ddl::Ddl;
 
 fn mismatch(message: String) -> SqlError {
@@ -24,7 +24,7 @@ impl Ddl<'_> {
         &mut self,
         names: &[ObjectName],
         name: &str,
-        pieces: &mut Pieces<'_>,
+        pieces: &mut NewTableParts<'_>,
     ) -> SqlResult<Vec<u32>> {
         let mut parents: Vec<u32> = Vec::new();
         for parent in names {
@@ -72,7 +72,7 @@ impl Ddl<'_> {
     }
 
     /// Adds an inherited column, merging it with a column of the same name from another parent.
-    fn merge_inherited(&mut self, new: NewColumn, pieces: &mut Pieces<'_>) -> SqlResult<()> {
+    fn merge_inherited(&mut self, new: NewColumn, pieces: &mut NewTableParts<'_>) -> SqlResult<()> {
         let name = &new.name;
         let Some(known) = pieces.columns.iter_mut().find(|known| known.name == *name) else {
             pieces.columns.push(new);
@@ -86,7 +86,7 @@ impl Ddl<'_> {
         }
         known.not_null |= new.not_null;
         match (&known.default, new.default) {
-            (Some(one), Some(other)) if *one != other => pieces.disputed.push(name.clone()),
+            (Some(one), Some(other)) if *one != other => pieces.conflicting_defaults.push(name.clone()),
             (None, other) => known.default = other,
             _ => {}
         }
@@ -95,7 +95,11 @@ impl Ddl<'_> {
 
     /// Merges a locally defined column with an inherited one of the same name and type. Returns its position, or `None` if it is
     /// not inherited.
-    pub(crate) fn merge_own(&mut self, own: &NewColumn, pieces: &mut Pieces<'_>) -> SqlResult<Option<usize>> {
+    pub(crate) fn merge_local_column(
+        &mut self,
+        own: &NewColumn,
+        pieces: &mut NewTableParts<'_>,
+    ) -> SqlResult<Option<usize>> {
         let Some(before) = pieces.inherited.iter().position(|known| *known == own.name) else {
             return Ok(None);
         };
@@ -117,13 +121,13 @@ impl Ddl<'_> {
         table: &Arc<TableInfo>,
         inherits: Vec<u32>,
     ) -> SqlResult<Arc<TableInfo>> {
-        self.db.catalog.allow_heirs().await?;
+        self.db.catalog.enable_inheritance().await?;
         let changed = TableInfo { inherits, ..(**table).clone() };
         self.db.catalog.alter_table(self.txn, table, changed).await
     }
 
     /// Marks the selected columns and CHECK constraints as locally defined, so that they remain when a parent drops them.
-    pub(crate) async fn keep_as_own(
+    pub(crate) async fn mark_as_local(
         &mut self,
         table: &Arc<TableInfo>,
         is_column: impl Fn(&str) -> bool,
@@ -163,8 +167,8 @@ impl Ddl<'_> {
             () => {}
         }
         let view = self.view();
-        let below = view.spread(&table);
-        let is_below = |part: &sextant_catalog::Part| part.table.oid == parent.oid;
+        let below = view.expand_hierarchy(&table);
+        let is_below = |part: &sextant_catalog::PartitionEntry| part.table.oid == parent.oid;
         if table.oid == parent.oid || below.is_some_and(|below| below.parts.iter().any(is_below)) {
             let detail = format!("\"{}\" is already a child of \"{}\".", parent.name, table.name);
             return Err(
@@ -172,14 +176,14 @@ impl Ddl<'_> {
             );
         }
         self.refuse_transitions(&table, ("an inheritance child", "in inheritance hierarchies"))?;
-        refuse_unlike_columns(&parent, &table)?;
+        check_child_columns(&parent, &table)?;
         if let Some(check) =
             parent.checks.iter().find(|check| !check.alone && !table.has_constraint(&check.name))
         {
             return Err(mismatch(format!("child table is missing constraint \"{}\"", check.name)));
         }
-        let is_column = |name: &str| view.is_own_column(&table, name);
-        let table = self.keep_as_own(&table, is_column, |name| view.is_own_check(&table, name)).await?;
+        let is_column = |name: &str| view.is_local_column(&table, name);
+        let table = self.mark_as_local(&table, is_column, |name| view.is_local_check(&table, name)).await?;
         let mut inherits = table.inherits.clone();
         inherits.push(parent.oid);
         self.set_parents(&table, inherits).await.map(|_| ())
@@ -214,7 +218,7 @@ impl Ddl<'_> {
 }
 
 /// Checks that a future partition or child table has all columns of its parent, with matching definitions.
-pub(crate) fn refuse_unlike_columns(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
+pub(crate) fn check_child_columns(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
     for (_, column) in parent.live_columns() {
         let name = &column.name;
         let Some(own) = table.column(name).map(|n| &table.columns[n]) else {

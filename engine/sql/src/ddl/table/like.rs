@@ -4,14 +4,14 @@ use std::borrow::Cow;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
-    ColumnInfo, Commented, NewColumn, NewSequence, Relation, SequenceInfo, TableInfo, stored_expr,
+    ColumnInfo, NewColumn, NewSequence, ObjectAddress, Relation, SequenceInfo, TableInfo, stored_expr,
 };
 use sextant_parser::ast::LikeClause;
 use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::create::{Pieces, twice};
+use super::create::{NewTableParts, duplicate_column_error};
 use crate::ddl::Ddl;
 use crate::ddl::index::KeySpec;
 
@@ -54,17 +54,17 @@ impl Ddl<'_> {
         &mut self,
         like: &LikeClause,
         (namespace, name): (u32, &str),
-        pieces: &mut Pieces<'_>,
+        pieces: &mut NewTableParts<'_>,
     ) -> SqlResult<()> {
         let including = Including::of(&like.options);
         let table = match self.find(&like.table)? {
             Some(Relation::Table(table)) if !table.is_system() => {
-                let ask = |ddl: &mut Self, table: &TableInfo| ddl.may_copy(table.oid);
-                self.lock_if(&like.table, TableLock::AccessShare, ask).await?
+                let ask = |ddl: &mut Self, table: &TableInfo| ddl.check_like_privilege(table.oid);
+                self.lock_with_check(&like.table, TableLock::AccessShare, ask).await?
             }
             Some(Relation::Table(table)) => table,
             Some(Relation::View(view)) => {
-                self.may_copy(view.oid)?;
+                self.check_like_privilege(view.oid)?;
                 for (n, column) in view.columns.iter().enumerate() {
                     let comment = including.comments.then_some((view.oid, n));
                     self.add_column_like(column, comment, pieces)?;
@@ -128,7 +128,7 @@ impl Ddl<'_> {
         &mut self,
         column: &ColumnInfo,
         comment: Option<(u32, usize)>,
-        pieces: &mut Pieces<'_>,
+        pieces: &mut NewTableParts<'_>,
     ) -> SqlResult<usize> {
         let new = NewColumn {
             name: column.name.clone(),
@@ -139,12 +139,12 @@ impl Ddl<'_> {
             generated: false,
             identity: None,
         };
-        let inherited = self.merge_own(&new, pieces)?;
+        let inherited = self.merge_local_column(&new, pieces)?;
         if inherited.is_none() && pieces.columns.iter().any(|other| other.name == column.name) {
-            return Err(twice(&column.name));
+            return Err(duplicate_column_error(&column.name));
         }
         let at = inherited.unwrap_or(pieces.columns.len());
-        let place = comment.map(|(of, n)| Commented::Relation(of, n as i32 + 1).place());
+        let place = comment.map(|(of, n)| ObjectAddress::Relation(of, n as i32 + 1).object_key());
         if let Some(text) = place.and_then(|place| self.view().comment(place).cloned()) {
             pieces.comments.push((at, text));
         }

@@ -29,7 +29,7 @@ fn is_known(name: &str, of_index: bool) -> bool {
 }
 
 /// Validates `given` and appends it to the `name=value` entries in `before`. A later value for an option replaces an earlier one.
-pub(crate) fn with_options(
+pub(crate) fn merge_storage_options(
     mut before: Vec<String>,
     given: &[DefinitionOption],
     of_index: bool,
@@ -81,7 +81,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let table = self.lock(name, TableLock::ShareUpdateExclusive).await?;
         let mut changed = (*table).clone();
-        changed.options = with_options(changed.options, set, false)?;
+        changed.options = merge_storage_options(changed.options, set, false)?;
         reset.iter().for_each(|name| without(&mut changed.options, name));
         self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
@@ -89,7 +89,7 @@ impl Ddl<'_> {
 
 #[cfg(test)]
 mod tests {
-    use sextant_parser::ast::{At, OptionValue};
+    use sextant_parser::ast::{OptionValue, SourcePosition};
 
     use super::*;
 
@@ -98,15 +98,16 @@ mod tests {
         let option = |name: &str, value: &str| DefinitionOption {
             name: name.to_owned(),
             value: Some(OptionValue::Number(value.to_owned())),
-            at: At(0),
+            at: SourcePosition(0),
         };
         let given = [option("autovacuum_enabled", "false"), option("fillfactor", "70")];
-        let options = with_options(vec!["fillfactor=90".to_owned()], &given, false).unwrap();
+        let options = merge_storage_options(vec!["fillfactor=90".to_owned()], &given, false).unwrap();
         assert_eq!(options, ["autovacuum_enabled=false", "fillfactor=70"]);
-        let refusal =
-            |given: DefinitionOption| with_options(Vec::new(), &[given], true).unwrap_err().message.clone();
+        let refusal = |given: DefinitionOption| {
+            merge_storage_options(Vec::new(), &[given], true).unwrap_err().message.clone()
+        };
         assert_eq!(refusal(option("nothing", "1")), "unrecognized parameter \"nothing\"");
         assert_eq!(refusal(option("fillfactor", "5")), "value 5 out of bounds for option \"fillfactor\"");
-        assert!(with_options(Vec::new(), &[option("oids", "false")], false).unwrap().is_empty());
+        assert!(merge_storage_options(Vec::new(), &[option("oids", "false")], false).unwrap().is_empty());
     }
 }

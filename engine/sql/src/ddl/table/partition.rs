@@ -6,18 +6,18 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{
-    AccessMethod, ForeignKeyInfo, IndexColumn, KeySource, Limit, NewForeignKey, PartitionBound, PartitionOf,
-    Partitioning, Strategy, TableInfo, compare_limits, stored, stored_expr,
+    AccessMethod, ForeignKeyInfo, IndexColumn, KeySource, NewForeignKey, PartitionBound, PartitionOf,
+    Partitioning, RangeLimit, Strategy, TableInfo, compare_limits, stored, stored_expr,
 };
 use sextant_parser::ast;
-use sextant_parser::ast::{At, ExprKind, ObjectName};
+use sextant_parser::ast::{ExprKind, ObjectName, SourcePosition};
 use sextant_query::expr::immutable::tree_of;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::check::name_of_constraint;
-use super::inherit::refuse_unlike_columns;
+use super::inherit::check_child_columns;
 use super::partition_repair::has_lost_bound;
 use crate::ddl::Ddl;
 use crate::ddl::index::KeyColumn;
@@ -28,7 +28,7 @@ fn invalid(message: String) -> SqlError {
 
 /// Returns a table's schema-qualified name as a syntax node.
 pub(crate) fn name_of(table: &TableInfo) -> ObjectName {
-    ObjectName { parts: vec![table.schema.clone(), table.name.clone()], at: At(0) }
+    ObjectName { parts: vec![table.schema.clone(), table.name.clone()], at: SourcePosition(0) }
 }
 
 /// Checks that a future partition has all CHECK constraints of its parent.
@@ -189,7 +189,7 @@ impl Ddl<'_> {
         }
     }
 
-    fn limits(&mut self, by: &Partitioning, values: &[ast::Expr], word: &str) -> SqlResult<Vec<Limit>> {
+    fn limits(&mut self, by: &Partitioning, values: &[ast::Expr], word: &str) -> SqlResult<Vec<RangeLimit>> {
         if values.len() != by.keys.len() {
             let message = format!("{word} must specify exactly one value per partitioning column");
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
@@ -197,8 +197,8 @@ impl Ddl<'_> {
         let limits = values.iter().zip(&by.keys).map(|(value, key)| {
             if let ExprKind::Column(names) = &value.kind {
                 match names.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-                    ["minvalue"] => return Ok(Limit::Least),
-                    ["maxvalue"] => return Ok(Limit::Greatest),
+                    ["minvalue"] => return Ok(RangeLimit::Least),
+                    ["maxvalue"] => return Ok(RangeLimit::Greatest),
                     _ => {}
                 }
             }
@@ -207,7 +207,7 @@ impl Ddl<'_> {
                     let message = "cannot specify NULL in range bound";
                     Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
                 }
-                value => Ok(Limit::At(value)),
+                value => Ok(RangeLimit::At(value)),
             }
         });
         limits.collect()
@@ -266,7 +266,7 @@ impl Ddl<'_> {
 
     /// Makes `table`, whose columns already match, a partition of `parent`, and copies the parent's indexes and foreign keys to
     /// it.
-    pub(crate) async fn join_partition(
+    pub(crate) async fn make_partition_of(
         &mut self,
         (parent, by): (&Arc<TableInfo>, &Partitioning),
         table: Arc<TableInfo>,
@@ -275,14 +275,14 @@ impl Ddl<'_> {
         let bound = self.bound(by, bound)?;
         self.refuse_overlap(parent, by, &table.name, &bound)?;
         if bound != PartitionBound::Default {
-            self.ask_default(parent, by, &bound).await?;
+            self.check_default_partition(parent, by, &bound).await?;
         }
         let types: Vec<SqlType> = by.keys.iter().map(|key| key.ty).collect();
         let of = PartitionOf { parent: parent.oid, types, bound };
         let changed = TableInfo { partition_of: Some(Arc::new(of)), ..(*table).clone() };
         let mut table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
         for index in &parent.indexes {
-            table = self.index_like(parent, index, table).await?;
+            table = self.copy_index_to_partition(parent, index, table).await?;
         }
         for key in &parent.foreign_keys {
             table = self.foreign_key_like(parent, key, table).await?;
@@ -291,14 +291,16 @@ impl Ddl<'_> {
     }
 
     /// Fails if the default partition contains rows that belong in the new partition, because they are not moved.
-    async fn ask_default(
+    async fn check_default_partition(
         &mut self,
         parent: &TableInfo,
         by: &Partitioning,
         bound: &PartitionBound,
     ) -> SqlResult<()> {
         let Some(part) = self.lock_default_partition(parent.oid).await? else { return Ok(()) };
-        if let Some(part) = self.leaf_with(parent, &part, &|row| Ok(bound.has(&by.key(row)?, by))).await? {
+        if let Some(part) =
+            self.find_leaf_with_row(parent, &part, &|row| Ok(bound.has(&by.key(row)?, by))).await?
+        {
             let message = format!(
                 "updated partition constraint for default partition \"{}\" would be violated by some row",
                 part.name
@@ -310,7 +312,7 @@ impl Ddl<'_> {
 
     /// Returns the first leaf partition of `table`, or `table` itself, that has a row satisfying `test`. Rows are passed in the
     /// column order of `parent`.
-    pub(crate) async fn leaf_with(
+    pub(crate) async fn find_leaf_with_row(
         &mut self,
         parent: &TableInfo,
         table: &Arc<TableInfo>,
@@ -349,7 +351,8 @@ impl Ddl<'_> {
     ) -> SqlResult<Arc<TableInfo>> {
         self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;
         let is_same = |own: &&Arc<ForeignKeyInfo>| (own.timing, own.full) == (key.timing, key.full);
-        let (table, own, is_checked) = match table.key_from(parent, key).filter(is_same).cloned() {
+        let (table, own, is_checked) = match table.inherited_foreign_key(parent, key).filter(is_same).cloned()
+        {
             Some(own) if own.valid || !key.valid => (table, own, true),
             Some(own) => {
                 let own = Arc::new(ForeignKeyInfo { valid: true, ..(*own).clone() });
@@ -368,7 +371,7 @@ impl Ddl<'_> {
             }
         };
         if !is_checked {
-            self.ask_keys(&table, &own).await?;
+            self.validate_foreign_key(&table, &own).await?;
         }
         for part in self.view().parts_of(table.oid) {
             Box::pin(self.foreign_key_like(&table, &own, part)).await?;
@@ -427,7 +430,9 @@ impl Ddl<'_> {
         let kind = match () {
             () if table.of_type != 0 => Some("a typed table"),
             () if !table.inherits.is_empty() => Some("inheritance child"),
-            () if table.partitioning.is_none() && !self.view().followers_of(table.oid).is_empty() => {
+            () if table.partitioning.is_none()
+                && !self.view().partitions_and_children(table.oid).is_empty() =>
+            {
                 Some("inheritance parent")
             }
             () => None,
@@ -439,24 +444,24 @@ impl Ddl<'_> {
         refuse_other_columns(&parent, &table)?;
         refuse_other_checks(&parent, &table)?;
         self.refuse_transitions(&table, ("a partition", "on partitions"))?;
-        self.refuse_mixed(&parent.name, (table.namespace, parent.namespace), "attach")?;
+        self.refuse_mixed_persistence(&parent.name, (table.namespace, parent.namespace), "attach")?;
         let meant = self.bound(&by, bound)?;
         let others = self.view().partitions(&parent);
         let fits = |key: &[Datum]| match (&meant, &others) {
-            (PartitionBound::Default, Some(others)) => others.part_of(key).is_none(),
+            (PartitionBound::Default, Some(others)) => others.partition_for_key(key).is_none(),
             (bound, _) => bound.has(key, &by),
         };
         // The rows must also satisfy the partition bounds of all ancestors.
-        let above = self.binder()?.membership(&parent);
+        let above = self.binder()?.partition_constraint(&parent);
         let is_outside = |row: &[Datum]| {
             Ok(!fits(&by.key(row)?) || !above.as_ref().map_or(Ok(true), |above| above.admits(row))?)
         };
-        if let Some(table) = self.leaf_with(&parent, &table, &is_outside).await? {
+        if let Some(table) = self.find_leaf_with_row(&parent, &table, &is_outside).await? {
             let message =
                 format!("partition constraint of relation \"{}\" is violated by some row", table.name);
             return Err(SqlError::new(sqlstate::CHECK_VIOLATION, message));
         }
-        self.join_partition((&parent, &by), table, bound).await.map(|_| ())
+        self.make_partition_of((&parent, &by), table, bound).await.map(|_| ())
     }
 
     /// Rejects attaching a table to one of its own partitions.
@@ -493,14 +498,14 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
                 .detail("There's no pending concurrent detach."));
         }
-        self.refuse_referred(&table).await?;
+        self.check_partition_unreferenced(&table).await?;
         let changed = TableInfo { partition_of: None, ..(*table).clone() };
         self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
 }
 
 /// Fails with 42P16 if column `n` is part of the partition key. `verb` names the attempted operation.
-pub(crate) fn refuse_of_partition_key(table: &TableInfo, n: usize, verb: &str) -> SqlResult<()> {
+pub(crate) fn refuse_partition_key_column(table: &TableInfo, n: usize, verb: &str) -> SqlResult<()> {
     let is_of = |key: &IndexColumn| {
         let mut columns: Vec<usize> = key.column().into_iter().collect();
         key.formula().into_iter().for_each(|formula| tree_of(formula).columns(&mut columns));
@@ -531,5 +536,5 @@ fn refuse_other_columns(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> 
             );
         }
     }
-    refuse_unlike_columns(parent, table)
+    check_child_columns(parent, table)
 }

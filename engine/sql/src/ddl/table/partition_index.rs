@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
-use sextant_catalog::{IndexInfo, Relation, TableInfo, is_index_like};
+use sextant_catalog::{IndexInfo, Relation, TableInfo, matches_parent_index};
 use sextant_parser::ast::ObjectName;
 use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
@@ -28,25 +28,25 @@ impl Ddl<'_> {
         let Some(index) = index.filter(|_| !self.view().parts_of(table.oid).is_empty()) else {
             return Ok(table);
         };
-        if self.alone {
+        if self.only {
             return self.set_validity(&table, index.oid, false).await;
         }
         self.lock_tree(table.oid, TableLock::ShareRowExclusive).await?;
         for part in self.view().parts_of(table.oid) {
-            self.index_like(&table, index, part).await?;
+            self.copy_index_to_partition(&table, index, part).await?;
         }
         Ok(table)
     }
 
     /// Creates a copy of the parent's index on a partition and its subpartitions, unless a valid matching index exists.
-    pub(crate) fn index_like<'s>(
+    pub(crate) fn copy_index_to_partition<'s>(
         &'s mut self,
         parent: &'s TableInfo,
         index: &'s IndexInfo,
         mut table: Arc<TableInfo>,
     ) -> BoxFuture<'s, SqlResult<Arc<TableInfo>>> {
         Box::pin(async move {
-            if table.index_for(parent, index).is_some() {
+            if table.matching_index(parent, index).is_some() {
                 return Ok(table);
             }
             let renamed = |text: &str| rename(text, Renaming::Table { from: &parent.name, to: &table.name });
@@ -56,12 +56,12 @@ impl Ddl<'_> {
                     return Err(super::create::several_primary_keys(&table.name));
                 }
                 let names: Vec<String> = key.columns.iter().map(|column| column.name.clone()).collect();
-                table = self.forbid_nulls(table, names.iter().map(String::as_str)).await?;
+                table = self.set_columns_not_null(table, names.iter().map(String::as_str)).await?;
             }
             // ONLY applies just to the table that the statement names.
-            let alone = std::mem::take(&mut self.alone);
+            let alone = std::mem::take(&mut self.only);
             let made = self.add_index(&table, key).await;
-            self.alone = alone;
+            self.only = alone;
             made
         })
     }
@@ -91,15 +91,15 @@ impl Ddl<'_> {
             );
             return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message).detail(detail));
         }
-        if !is_index_like((table, &own), (parent, index)) {
+        if !matches_parent_index((table, &own), (parent, index)) {
             let plain = IndexInfo { primary: index.primary, ..(*own).clone() };
-            if !is_index_like((table, &plain), (parent, index)) {
+            if !matches_parent_index((table, &plain), (parent, index)) {
                 let error = SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message);
                 return Err(error.detail("The index definitions do not match."));
             }
             // A primary key and a plain unique index are not interchangeable here, so create an exact match.
             self.lock_tree(table.oid, TableLock::ShareRowExclusive).await?;
-            self.index_like(parent, index, table.clone()).await?;
+            self.copy_index_to_partition(parent, index, table.clone()).await?;
         }
         self.validate_upward(index.oid).await
     }
@@ -112,7 +112,11 @@ impl Ddl<'_> {
             if !index.valid {
                 self.lock_oid(index.table, TableLock::ShareUpdateExclusive).await?;
                 let Some(table) = self.view().table(index.table).cloned() else { return Ok(()) };
-                if !self.view().parts_of(table.oid).iter().all(|part| part.index_for(&table, index).is_some())
+                if !self
+                    .view()
+                    .parts_of(table.oid)
+                    .iter()
+                    .all(|part| part.matching_index(&table, index).is_some())
                 {
                     return Ok(());
                 }

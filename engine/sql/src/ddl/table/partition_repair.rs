@@ -33,7 +33,7 @@ impl Ddl<'_> {
         for part in self.view().parts_of(parent.oid) {
             let is_own = part.oid == table.oid;
             let is_wrong = |row: &[Datum]| Ok(bound.has(&by.key(row)?, by) != is_own);
-            is_misplaced = is_misplaced || self.leaf_with(parent, &part, &is_wrong).await?.is_some();
+            is_misplaced = is_misplaced || self.find_leaf_with_row(parent, &part, &is_wrong).await?.is_some();
         }
         if is_misplaced {
             let mut warning =

@@ -45,7 +45,7 @@ fn keeps_bytes(from: SqlType, to: SqlType, is_utc: bool) -> bool {
 
 impl Ddl<'_> {
     /// Whether `value`, the new value of column `n`, always has the same stored bytes as the old value.
-    pub(crate) fn is_stored_alike(&self, n: usize, value: &Expr) -> bool {
+    pub(crate) fn keeps_stored_bytes(&self, n: usize, value: &Expr) -> bool {
         let zone = self.ctx.setting("timezone").unwrap_or_default().to_ascii_lowercase();
         let mut value = value;
         while let Expr::Cast(cast) = value
@@ -80,12 +80,12 @@ impl Ddl<'_> {
             |ty: SqlType| (if ty.oid == oids::VARCHAR { oids::TEXT } else { ty.oid }, ty.text_order());
         let differs = |n: &usize| compares(table.columns[*n].ty) != compares(changed.columns[*n].ty);
         let others: Vec<usize> = values.iter().map(|(n, _)| *n).filter(differs).collect();
-        for check in self.binder()?.rules(&changed)?.checks {
+        for check in self.binder()?.row_constraints(&changed)?.checks {
             let mut columns = Vec::new();
             check.condition.columns(&mut columns);
             let is_valid = changed.checks.iter().any(|stored| stored.name == check.name && stored.valid);
             if is_valid && columns.iter().any(|n| others.contains(n)) {
-                self.ask_rows(&changed, &check).await?;
+                self.validate_check(&changed, &check).await?;
             }
         }
         let changed = self.db.catalog.alter_table(self.txn, table, changed).await?;

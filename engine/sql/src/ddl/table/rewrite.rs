@@ -5,20 +5,20 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{TableInfo, must_exclude_all, relation, stored};
-use sextant_executor::{ApplyRules, check_row};
-use sextant_query::bind::Rules;
+use sextant_catalog::{TableInfo, relation, stored, validate_exclusion};
+use sextant_executor::{EnforceConstraints, check_row};
+use sextant_query::bind::RowConstraints;
 use sextant_query::expr::Expr;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_values::{Datum, SqlResult};
 
-use super::alter::contains_nulls;
-use super::check::broken;
+use super::alter::contains_nulls_error;
+use super::check::existing_row_violation;
 use crate::ddl::Ddl;
 use crate::routines::plain_cx;
 
 /// Copied rows are written out once their string data reaches this many bytes.
-const COPIED_AT_ONCE: usize = 1 << 20;
+const REWRITE_BATCH_BYTES: usize = 1 << 20;
 
 impl Ddl<'_> {
     /// Rewrites a locked table to match `changed`. `values` computes the changed columns from the old row. Recomputes generated
@@ -32,7 +32,7 @@ impl Ddl<'_> {
         // Every rewritten row stores all columns, so no missing values are needed.
         changed.columns.iter_mut().for_each(|column| column.missing = Datum::Null);
         changed.layout = TableInfo::layout_of(&changed.columns);
-        let mut rules = self.binder()?.rules(&changed)?;
+        let mut rules = self.binder()?.row_constraints(&changed)?;
         // Existing rows need not satisfy a NOT VALID constraint.
         rules
             .checks
@@ -47,7 +47,7 @@ impl Ddl<'_> {
                 let new = self.copied(&old, &changed, values, &rules).await?;
                 strings += new.iter().map(Datum::string_bytes).sum::<usize>();
                 copies.push(new);
-                if strings >= COPIED_AT_ONCE {
+                if strings >= REWRITE_BATCH_BYTES {
                     relation::insert_unindexed(self.txn, &changed, &copies).await?;
                     (copies, strings) = (sextant_catalog::RowBatch::new(changed.columns.len()), 0);
                 }
@@ -57,7 +57,7 @@ impl Ddl<'_> {
         self.txn.begin_statement();
         self.db.catalog.fill_indexes(self.txn, &changed, self.ctx.maintenance_memory()).await?;
         for index in changed.indexes.iter().filter(|index| index.exclusion.is_some()) {
-            must_exclude_all(self.txn, &changed, index).await?;
+            validate_exclusion(self.txn, &changed, index).await?;
         }
         self.db.catalog.alter_table(self.txn, table, changed).await
     }
@@ -67,7 +67,7 @@ impl Ddl<'_> {
         old: &[Datum],
         changed: &TableInfo,
         values: &[(usize, Expr)],
-        rules: &Rules,
+        rules: &RowConstraints,
     ) -> SqlResult<Vec<Datum>> {
         let snapshot = self.txn.snapshot();
         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
@@ -82,11 +82,11 @@ impl Ddl<'_> {
         .await?;
         rules.complete(&mut new, &mut cx).await?;
         if let Some((n, _)) = changed.live_columns().find(|(n, c)| c.not_null && new[*n].is_null()) {
-            return Err(contains_nulls(changed, n));
+            return Err(contains_nulls_error(changed, n));
         }
         for check in &rules.checks {
             let asked = check_row(changed, std::slice::from_ref(check), &new, &mut cx).await;
-            asked.map_err(|error| broken(error, changed, check))?;
+            asked.map_err(|error| existing_row_violation(error, changed, check))?;
         }
         Ok(new)
     }

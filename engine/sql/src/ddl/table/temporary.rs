@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Rights, SUPERUSER, TEMPORARY, is_temporary};
+use sextant_catalog::{PrivilegeSet, SUPERUSER, TEMP_SCHEMA_PREFIX, is_temporary};
 use sextant_parser::ast::{CreateView, ObjectKind, ObjectName, OnCommit, Persistence, Query};
 use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::table::{RowBatch, TableScan};
@@ -18,7 +18,7 @@ use crate::ddl::Ddl;
 
 impl Ddl<'_> {
     /// Resolves the schema and name for a new relation that may be temporary. Creates the session's temporary schema if needed.
-    pub(crate) async fn place_for(
+    pub(crate) async fn creation_namespace_for(
         &mut self,
         persistence: Persistence,
         name: &ObjectName,
@@ -26,14 +26,14 @@ impl Ddl<'_> {
         let own = self.ctx.temporary_schema();
         let in_own = name.schema().is_some_and(|schema| self.ctx.schema(schema) == own);
         if persistence != Persistence::Temporary && !in_own {
-            return self.place(name);
+            return self.creation_namespace(name);
         }
         if name.schema().is_some() && !in_own {
             let message = "cannot create temporary relation in non-temporary schema";
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
-        if let Some(view) = self.limited()
-            && !view.rights(self.ctx.role(), view.this_database()).has(Rights::TEMPORARY)
+        if let Some(view) = self.view_unless_superuser()
+            && !view.privileges_on(self.ctx.role(), view.this_database()).has(PrivilegeSet::TEMPORARY)
         {
             let database = &self.ctx.session().database;
             let message = format!("permission denied to create temporary tables in database \"{database}\"");
@@ -41,9 +41,9 @@ impl Ddl<'_> {
         }
         if self.view().namespace(own).is_none() {
             // The bootstrap superuser owns the schema, because the session may later switch roles.
-            self.db.catalog.make_as(self.txn, SUPERUSER);
+            self.db.catalog.set_creating_role(self.txn, SUPERUSER);
             self.db.catalog.create_namespace(self.txn, own).await?;
-            self.db.catalog.make_as(self.txn, self.ctx.role());
+            self.db.catalog.set_creating_role(self.txn, self.ctx.role());
         }
         let namespace = self.view().namespace(own).unwrap_or_default();
         Ok((namespace, name.name().to_owned()))
@@ -51,10 +51,15 @@ impl Ddl<'_> {
 
     /// Rejects mixing temporary and permanent tables in a partition hierarchy. `part` and `of` are the schemas of the partition
     /// and its parent.
-    pub(crate) fn refuse_mixed(&mut self, parent: &str, (part, of): (u32, u32), verb: &str) -> SqlResult<()> {
+    pub(crate) fn refuse_mixed_persistence(
+        &mut self,
+        parent: &str,
+        (part, of): (u32, u32),
+        verb: &str,
+    ) -> SqlResult<()> {
         let view = self.view();
         let kind = |schema: u32| match view.namespace_name(schema) {
-            Some(name) if name.starts_with(TEMPORARY) => "temporary",
+            Some(name) if name.starts_with(TEMP_SCHEMA_PREFIX) => "temporary",
             _ => "permanent",
         };
         if kind(part) == kind(of) {
@@ -81,7 +86,7 @@ impl Ddl<'_> {
             return Ok(create.persistence);
         }
         let mut binder = self.binder()?;
-        binder.is_described = true;
+        binder.describe_only = true;
         let (_, meant) = binder.view_query(query)?;
         let used = binder.tables.iter().map(|(oid, _)| *oid).chain(meant.iter().map(|meant| meant.oid));
         if !used.into_iter().any(|oid| is_temporary(&view, oid)) {
@@ -177,10 +182,10 @@ pub fn has_temporary(db: &OpenDatabase, ctx: &SessionContext) -> bool {
 }
 
 /// Drops the temporary schemas left by sessions that were still open when the engine stopped.
-pub(crate) async fn drop_leftovers(db: &Arc<OpenDatabase>) -> SqlResult<()> {
+pub(crate) async fn drop_orphaned_temp_schemas(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let ctx = SessionContext::new("", "");
     let view = db.catalog.view(None);
-    for (schema, _) in view.namespaces().filter(|(name, _)| name.starts_with(TEMPORARY)) {
+    for (schema, _) in view.namespaces().filter(|(name, _)| name.starts_with(TEMP_SCHEMA_PREFIX)) {
         drop_schema_of(db, &ctx, schema).await?;
     }
     Ok(())

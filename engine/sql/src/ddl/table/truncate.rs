@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Events, Firing, Relation, TableInfo};
+use sextant_catalog::{Relation, TableInfo, TriggerEventSet, TriggerFiringTime};
 use sextant_executor::FireTriggers;
 use sextant_parser::ast::Truncate;
 use sextant_query::Notice;
@@ -21,7 +21,9 @@ impl Ddl<'_> {
                 return Err(undefined_table(&target.name));
             }
             let lock = TableLock::AccessExclusive;
-            let table = self.lock_if(&target.name, lock, |ddl, table| ddl.may_empty(table)).await?;
+            let table = self
+                .lock_with_check(&target.name, lock, |ddl, table| ddl.check_truncate_privilege(table))
+                .await?;
             refuse_materialized(&table)?;
             if target.only && table.partitioning.is_some() {
                 let error =
@@ -40,7 +42,7 @@ impl Ddl<'_> {
         while let Some(table) = tables.get(n) {
             let followers = match alone.contains(&table.oid) {
                 true => Vec::new(),
-                false => self.view().followers_of(table.oid),
+                false => self.view().partitions_and_children(table.oid),
             };
             for part in followers {
                 if !tables.iter().any(|other| other.oid == part.oid) {
@@ -54,7 +56,7 @@ impl Ddl<'_> {
             self.add_referrers(&mut tables).await?;
         }
         self.refuse_truncate(&tables.iter().map(|table| table.oid).collect::<Vec<_>>())?;
-        self.fire_truncate(&tables, Firing::Before).await?;
+        self.fire_truncate(&tables, TriggerFiringTime::Before).await?;
         for table in &tables {
             self.db.catalog.truncate(self.txn, table).await?;
         }
@@ -63,15 +65,15 @@ impl Ddl<'_> {
                 self.restart_sequences(table.oid).await?;
             }
         }
-        self.fire_truncate(&tables, Firing::After).await
+        self.fire_truncate(&tables, TriggerFiringTime::After).await
     }
 
-    async fn fire_truncate(&mut self, tables: &[Arc<TableInfo>], time: Firing) -> SqlResult<()> {
+    async fn fire_truncate(&mut self, tables: &[Arc<TableInfo>], time: TriggerFiringTime) -> SqlResult<()> {
         for table in tables {
             let Some(triggers) = self.binder()?.triggers(table)? else { continue };
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-            triggers.statement(time, Events::TRUNCATE, None, None, &mut cx).await?;
+            triggers.statement(time, TriggerEventSet::TRUNCATE, None, None, &mut cx).await?;
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogView, ColumnInfo, NewColumn, Relation, TableInfo, TypeInfo, TypeKind};
+use sextant_catalog::{CatalogSnapshot, ColumnInfo, NewColumn, Relation, TableInfo, TypeInfo, TypeKind};
 use sextant_parser::ast::{
     AlterTableAction as Action, AttributeChange, ColumnConstraintKind, ColumnDeclaration, ColumnDefinition,
     ExprKind, Literal, ObjectName, TypeName,
@@ -12,11 +12,11 @@ use sextant_values::types::{ARRAY_OF, ROW_OF};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::column_type::NewType;
-use super::create::Pieces;
+use super::create::NewTableParts;
 use super::partition::name_of;
 use crate::ddl::Ddl;
-use crate::ddl::cascade::others_depend;
-use crate::ddl::types::drop::Need;
+use crate::ddl::cascade::dependent_objects_error;
+use crate::ddl::types::drop::TableDependent;
 
 fn wrong_object(message: String) -> SqlError {
     SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
@@ -47,7 +47,7 @@ fn has_rows_of(column: &ColumnInfo, table: u32) -> bool {
 }
 
 /// Returns the typed tables of a composite type, oldest first.
-pub(crate) fn typed(view: &CatalogView, oid: u32) -> Vec<Arc<TableInfo>> {
+pub(crate) fn typed_tables_of(view: &CatalogSnapshot, oid: u32) -> Vec<Arc<TableInfo>> {
     let tables = view.relations().filter_map(|relation| match relation {
         Relation::Table(table) if table.of_type == oid => Some(table.clone()),
         _ => None,
@@ -76,7 +76,7 @@ impl Ddl<'_> {
         let info = declared.user.filter(is_own);
         let info =
             info.ok_or_else(|| wrong_object(format!("type {} is not a composite type", name.name())))?;
-        self.hold_type(Some(&info)).await?;
+        self.lock_used_type(Some(&info)).await?;
         let TypeKind::Composite(fields) = &info.kind else {
             return Err(SqlError::internal("a composite type without fields"));
         };
@@ -85,7 +85,11 @@ impl Ddl<'_> {
     }
 
     /// Adds the columns of CREATE TABLE OF to `pieces` and returns the type's OID.
-    pub(crate) async fn add_typed(&mut self, name: &ObjectName, pieces: &mut Pieces<'_>) -> SqlResult<u32> {
+    pub(crate) async fn add_typed(
+        &mut self,
+        name: &ObjectName,
+        pieces: &mut NewTableParts<'_>,
+    ) -> SqlResult<u32> {
         let (info, fields) = self.type_of_table(name).await?;
         pieces.columns.extend(fields.iter().map(|field| NewColumn {
             name: field.name.clone(),
@@ -122,7 +126,7 @@ impl Ddl<'_> {
     }
 
     /// Rejects column changes to a typed table, or to a table whose row type is used by other columns.
-    pub(crate) fn refuse_shaped(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
+    pub(crate) fn check_row_type_changeable(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
         let message = match action {
             Action::AddColumn { .. } => "cannot add column to typed table",
             Action::DropColumn { .. } => "cannot drop column from typed table",
@@ -158,7 +162,7 @@ impl Ddl<'_> {
             is_direct && !other.indexes.iter().any(|index| index.inputs.contains(n))
         };
         let adds_null = matches!(action, Action::AddColumn { column, .. } if is_null_at_first(column));
-        let users = self.columns_of_rows(&table);
+        let users = self.columns_using_row_type(&table);
         match users.iter().find(|user| !adds_null || !may_grow(user)) {
             None => Ok(()),
             Some((other, n)) => {
@@ -172,18 +176,18 @@ impl Ddl<'_> {
     }
 
     /// Refreshes the definitions of the tables that use a table's row type, after that table has gained a column.
-    pub(crate) async fn know_rows(&mut self, name: &ObjectName) -> SqlResult<()> {
+    pub(crate) async fn refresh_row_type_users(&mut self, name: &ObjectName) -> SqlResult<()> {
         let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
-        for (other, _) in self.columns_of_rows(&table) {
+        for (other, _) in self.columns_using_row_type(&table) {
             // The table's definition is replaced, so block concurrent DDL on it.
             self.lock_oid(other.oid, TableLock::ShareUpdateExclusive).await?;
-            self.db.catalog.know_rows(self.txn, &other);
+            self.db.catalog.refresh_row_type_columns(self.txn, &other);
         }
         Ok(())
     }
 
     /// Returns the columns whose type is, or contains, the row type of `table`.
-    pub(crate) fn columns_of_rows(&mut self, table: &TableInfo) -> Vec<(Arc<TableInfo>, usize)> {
+    pub(crate) fn columns_using_row_type(&mut self, table: &TableInfo) -> Vec<(Arc<TableInfo>, usize)> {
         let view = self.view();
         let mut found = Vec::new();
         for relation in view.relations() {
@@ -198,17 +202,17 @@ impl Ddl<'_> {
     }
 
     /// Drops the columns that use a dropped table's row type, or fails with 2BP01 without `cascade`.
-    pub(crate) async fn release_rows(
+    pub(crate) async fn drop_row_type_dependents(
         &mut self,
         table: &TableInfo,
         what: &str,
         along: &[u32],
         cascade: bool,
     ) -> SqlResult<()> {
-        let mut columns = self.columns_of_rows(table);
+        let mut columns = self.columns_using_row_type(table);
         columns.retain(|(other, _)| other.oid != table.oid && !along.contains(&other.oid));
-        let needs = columns.into_iter().map(|(other, n)| (other, Need::Column(n)));
-        let needs: Vec<(Arc<TableInfo>, Need)> = needs.collect();
+        let needs = columns.into_iter().map(|(other, n)| (other, TableDependent::Column(n)));
+        let needs: Vec<(Arc<TableInfo>, TableDependent)> = needs.collect();
         let shown: Vec<String> = needs.iter().map(|(other, need)| need.shown(other)).collect();
         let types: Vec<Arc<TypeInfo>> = self.view().types().cloned().collect();
         let fields_of = |info: &Arc<TypeInfo>| match &info.kind {
@@ -227,11 +231,11 @@ impl Ddl<'_> {
         if !fields.is_empty() || !cascade && !shown.is_empty() {
             let on = format!("type {}", table.name);
             let lines = shown.iter().chain(&fields).map(|one| format!("{one} depends on {on}"));
-            return Err(others_depend(what, lines));
+            return Err(dependent_objects_error(what, lines));
         }
         self.note_cascade(&shown);
         for (other, need) in needs {
-            self.release_need(other.oid, &need).await?;
+            self.drop_table_dependent(other.oid, &need).await?;
         }
         Ok(())
     }
@@ -267,7 +271,7 @@ impl Ddl<'_> {
 
     /// Returns the typed tables of a type that is about to change. Fails with 2BP01 if there are any and `cascade` is not set.
     pub(crate) fn typed_tables(&mut self, info: &TypeInfo, cascade: bool) -> SqlResult<Vec<Arc<TableInfo>>> {
-        let tables = typed(&self.view(), info.oid);
+        let tables = typed_tables_of(&self.view(), info.oid);
         if tables.is_empty() || cascade {
             return Ok(tables);
         }
@@ -285,7 +289,7 @@ fn definition_of(attribute: &ColumnDeclaration) -> sextant_parser::ast::ColumnDe
         foreign_options: Vec::new(),
         collation: attribute.collation.clone(),
         constraints: Vec::new(),
-        at: sextant_parser::ast::At(0),
+        at: sextant_parser::ast::SourcePosition(0),
     }
 }
 

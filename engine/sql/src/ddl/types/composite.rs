@@ -10,8 +10,8 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
-use crate::ddl::table::create::twice;
-use crate::ddl::table::partition::{name_of, refuse_of_partition_key};
+use crate::ddl::table::create::duplicate_column_error;
+use crate::ddl::table::partition::{name_of, refuse_partition_key_column};
 
 impl Ddl<'_> {
     pub(crate) async fn create_composite(
@@ -22,7 +22,7 @@ impl Ddl<'_> {
         let mut fields: Vec<ColumnInfo> = Vec::with_capacity(attributes.len());
         for attribute in attributes {
             if fields.iter().any(|other| other.name == attribute.name) {
-                return Err(twice(&attribute.name));
+                return Err(duplicate_column_error(&attribute.name));
             }
             fields.push(self.attribute(attribute).await?);
         }
@@ -31,9 +31,9 @@ impl Ddl<'_> {
 
     async fn attribute(&mut self, attribute: &ColumnDeclaration) -> SqlResult<ColumnInfo> {
         let declared = self.binder()?.type_named(&attribute.ty)?;
-        self.hold_type(declared.user.as_ref()).await?;
+        self.lock_used_type(declared.user.as_ref()).await?;
         let ty = self.with_collation(declared.ty, attribute.collation.as_ref())?;
-        self.hold_collation(ty).await?;
+        self.lock_collation(ty).await?;
         Ok(ColumnInfo { declared: declared.user, ..ColumnInfo::of_type(&attribute.name, ty) })
     }
 
@@ -145,7 +145,8 @@ impl Ddl<'_> {
                 column.declared.as_ref().is_some_and(|declared| declared.uses(info.oid))
             };
             if table.live_columns().any(|(_, column)| uses(column))
-                && let Some(text) = table.texts().find(|text| stored_expr::selects_field(text, field))
+                && let Some(text) =
+                    table.expression_texts().find(|text| stored_expr::selects_field(text, field))
             {
                 let message =
                     format!("renaming attribute \"{field}\", which table \"{}\" uses in {text},", table.name);
@@ -180,7 +181,7 @@ impl Ddl<'_> {
                 only_adds
                     && column.declared.as_ref().is_some_and(|declared| declared.oid == info.oid)
                     && !table.indexes.iter().any(|index| index.inputs.contains(n))
-                    && refuse_of_partition_key(table, *n, "alter").is_ok()
+                    && refuse_partition_key_column(table, *n, "alter").is_ok()
                     && column.missing.is_null()
             };
             if let Some((_, column)) = table.live_columns().filter(|one| !may_grow(one)).find(uses) {

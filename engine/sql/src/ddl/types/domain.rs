@@ -22,12 +22,12 @@ use crate::routines::plain_cx;
 
 impl Ddl<'_> {
     pub(crate) async fn create_domain(&mut self, create: &CreateDomain) -> SqlResult<()> {
-        let (namespace, name) = self.place(&create.name)?;
+        let (namespace, name) = self.creation_namespace(&create.name)?;
         self.refuse_type_name(namespace, &name)?;
         let base = self.binder()?.type_named(&create.ty)?;
-        self.hold_type(base.user.as_ref()).await?;
+        self.lock_used_type(base.user.as_ref()).await?;
         let ty = self.with_collation(base.ty, create.collation.as_ref())?;
-        self.hold_collation(ty).await?;
+        self.lock_collation(ty).await?;
         // The catalog loads domains before tables, so a domain cannot be based on a table's row type.
         let row = ty.element().unwrap_or(ty).oid.checked_sub(ROW_OF);
         if row.is_some_and(|relation| self.view().relation(relation).is_some()) {
@@ -69,7 +69,7 @@ impl Ddl<'_> {
 
     fn domain_default(&mut self, name: &str, domain: &DomainInfo, value: &Tree) -> SqlResult<String> {
         self.binder()?.domain_default(name, domain, value)?;
-        self.binder()?.kept_text(value)
+        self.binder()?.stored_expr_text(value)
     }
 
     fn new_check(
@@ -88,9 +88,11 @@ impl Ddl<'_> {
                 return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
             }
             Some(given) => given,
-            None => identifiers::made_up(name, "", "check").find(|one| !taken(one)).unwrap_or_default(),
+            None => {
+                identifiers::generated_names(name, "", "check").find(|one| !taken(one)).unwrap_or_default()
+            }
         };
-        let condition = self.binder()?.kept_text(condition)?;
+        let condition = self.binder()?.stored_expr_text(condition)?;
         Ok(DomainCheck { oid: self.db.catalog.part_oid(), name, condition, valid })
     }
 
@@ -132,7 +134,7 @@ impl Ddl<'_> {
             DomainChange::DropDefault => changed.default = None,
             DomainChange::SetNotNull => {
                 changed.not_null = true;
-                self.ask_values(&info, None).await?;
+                self.validate_domain_values(&info, None).await?;
             }
             DomainChange::DropNotNull => changed.not_null = false,
             DomainChange::AddConstraint(constraint) => {
@@ -142,7 +144,7 @@ impl Ddl<'_> {
                 let (given, valid) = (constraint.name.clone(), !constraint.timing.not_valid);
                 let check = self.new_check(&info.name, &changed, given, condition, valid)?;
                 if valid {
-                    self.ask_values(&info, Some(&check.condition)).await?;
+                    self.validate_domain_values(&info, Some(&check.condition)).await?;
                 }
                 changed = changed.with_checks(changed.checks.iter().cloned().chain([check]).collect());
             }
@@ -150,7 +152,7 @@ impl Ddl<'_> {
                 let before = changed.checks.len();
                 changed.checks.retain(|check| check.name != *name);
                 if changed.checks.len() == before {
-                    return self.skip_or(no_constraint(&info, name), *if_exists);
+                    return self.skip_or_fail(no_constraint(&info, name), *if_exists);
                 }
             }
             DomainChange::ValidateConstraint(name) => {
@@ -158,7 +160,7 @@ impl Ddl<'_> {
                 let check = check.ok_or_else(|| no_constraint(&info, name))?;
                 if !std::mem::replace(&mut check.valid, true) {
                     let condition = check.condition.clone();
-                    self.ask_values(&info, Some(&condition)).await?;
+                    self.validate_domain_values(&info, Some(&condition)).await?;
                 }
             }
         }
@@ -167,7 +169,7 @@ impl Ddl<'_> {
 
     /// Validates the stored values of a domain and of the domains based on it. Fails with 23514 if a value violates `condition`,
     /// or with 23502 for a NULL if there is no condition. Blocks writes to the affected tables until the transaction ends.
-    async fn ask_values(&mut self, info: &TypeInfo, condition: Option<&str>) -> SqlResult<()> {
+    async fn validate_domain_values(&mut self, info: &TypeInfo, condition: Option<&str>) -> SqlResult<()> {
         let condition = match condition {
             Some(text) => {
                 let parsed = stored_expr::expression(text)?;
@@ -209,12 +211,12 @@ impl Ddl<'_> {
                     format!("cannot alter type \"{}\" because column \"{of}.{column}\" uses it", info.name);
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
-            self.ask_rows_of(&table, &columns, condition.as_ref()).await?;
+            self.validate_domain_columns(&table, &columns, condition.as_ref()).await?;
         }
         Ok(())
     }
 
-    async fn ask_rows_of(
+    async fn validate_domain_columns(
         &mut self,
         table: &TableInfo,
         columns: &[usize],

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Commented, PG_CATALOG, TypeInfo, TypeKind};
+use sextant_catalog::{ObjectAddress, PG_CATALOG, TypeInfo, TypeKind};
 use sextant_parser::ast::{AlterEnum, CreateType, EnumChange, ObjectName, TypeDefinition};
 use sextant_query::Notice;
 use sextant_query::bind::{find_type, undefined_type};
@@ -20,7 +20,7 @@ impl Ddl<'_> {
         let labels = match &create.definition {
             TypeDefinition::Enum(labels) => labels,
             TypeDefinition::Composite(attributes) => {
-                let (namespace, name) = self.place(&create.name)?;
+                let (namespace, name) = self.creation_namespace(&create.name)?;
                 self.refuse_type_name(namespace, &name)?;
                 return self.create_composite((namespace, name), attributes).await;
             }
@@ -29,7 +29,7 @@ impl Ddl<'_> {
                 return Err(SqlError::unsupported("CREATE TYPE of a base type"));
             }
         };
-        let (namespace, name) = self.place(&create.name)?;
+        let (namespace, name) = self.creation_namespace(&create.name)?;
         self.refuse_type_name(namespace, &name)?;
         labels.iter().try_for_each(|label| refuse_label(label))?;
         self.db.catalog.create_enum(self.txn, (namespace, name), labels).await
@@ -74,12 +74,12 @@ impl Ddl<'_> {
         lock: TableLock,
     ) -> SqlResult<Option<Arc<TypeInfo>>> {
         let info = self.lock_type(name, lock).await?;
-        info.iter().try_for_each(|info| self.must_own(Commented::Type(info.oid)))?;
+        info.iter().try_for_each(|info| self.must_own(ObjectAddress::Type(info.oid)))?;
         Ok(info)
     }
 
     /// Locks a type that a column will use, so that it cannot be dropped. Fails with 42704 if it no longer exists.
-    pub(crate) async fn hold_type(&mut self, declared: Option<&Arc<TypeInfo>>) -> SqlResult<()> {
+    pub(crate) async fn lock_used_type(&mut self, declared: Option<&Arc<TypeInfo>>) -> SqlResult<()> {
         let Some(declared) = declared else { return Ok(()) };
         if let Some(relation) = declared.oid.checked_sub(ROW_OF) {
             // For a row type, lock the relation so that its columns cannot change.
@@ -87,7 +87,7 @@ impl Ddl<'_> {
             let is_there = self.view().relation(relation).is_some();
             return if is_there { Ok(()) } else { Err(undefined_type(None, &declared.name)) };
         }
-        self.may_use_type(Some(declared))?;
+        self.check_type_usage(Some(declared))?;
         self.lock_oid(declared.oid, TableLock::AccessShare).await?;
         match self.view().type_info(declared.oid) {
             Some(_) => Ok(()),

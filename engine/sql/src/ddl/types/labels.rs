@@ -3,9 +3,10 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::stored_expr::{has_literal, names_type, query_has_literal, relabelled};
+use sextant_catalog::stored_expr::{has_literal, query_has_literal, references_type, rename_enum_label};
 use sextant_catalog::{
-    CatalogView, ColumnInfo, Formula, PolicyInfo, Relation, TableInfo, TriggerInfo, TypeInfo, stored_expr,
+    CatalogSnapshot, ColumnInfo, IndexExpr, PolicyInfo, Relation, TableInfo, TriggerInfo, TypeInfo,
+    stored_expr,
 };
 use sextant_query::bind::Binder;
 use sextant_query::expr::Expr;
@@ -20,7 +21,7 @@ use crate::ddl::Ddl;
 type Names<'a> = (&'a str, &'a str);
 
 /// The catalog before and after the rename.
-type Views<'a> = (&'a Arc<CatalogView>, &'a Arc<CatalogView>);
+type Views<'a> = (&'a Arc<CatalogSnapshot>, &'a Arc<CatalogSnapshot>);
 
 /// A function that binds the text of a stored expression.
 type Bind<'a> = dyn Fn(&str, &mut Binder<'_>) -> SqlResult<Expr> + 'a;
@@ -75,10 +76,12 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    fn refuse_elsewhere(&self, view: &CatalogView, info: &TypeInfo, label: &str) -> SqlResult<()> {
+    fn refuse_elsewhere(&self, view: &CatalogSnapshot, info: &TypeInfo, label: &str) -> SqlResult<()> {
         let mut domains = view.types().filter(|other| other.oid != info.oid && other.is_over(info.oid));
         let named = |text: &str| has_literal(text, label);
-        if let Some(over) = domains.find(|over| over.domain().is_some_and(|of| of.texts().any(named))) {
+        if let Some(over) =
+            domains.find(|over| over.domain().is_some_and(|of| of.expression_texts().any(named)))
+        {
             let message = format!("renaming an enum label used by domain \"{}\"", over.name);
             return Err(SqlError::unsupported(message));
         }
@@ -87,7 +90,7 @@ impl Ddl<'_> {
             policy.looks_at(info.oid, None) && queries.any(|query| query_has_literal(query, label))
         };
         if let Some(policy) = view.policies().find(has_it) {
-            let message = format!("renaming an enum label used by {}", view.policy_shown(policy));
+            let message = format!("renaming an enum label used by {}", view.describe_policy(policy));
             return Err(SqlError::unsupported(message));
         }
         let mut views = view.views_on(info.oid, None).into_iter();
@@ -116,11 +119,11 @@ impl Ddl<'_> {
         if !has_literal(text, from) {
             return Ok(text.to_owned());
         }
-        let bound = |text: &str, view: &Arc<CatalogView>| {
+        let bound = |text: &str, view: &Arc<CatalogSnapshot>| {
             bind(text, &mut Binder::new(self.db, self.ctx, view.clone(), &[])?)
         };
         let meant = bound(text, before)?;
-        relabelled(text, from, to, &|new| bound(new, after).is_ok_and(|bound| bound == meant))
+        rename_enum_label(text, from, to, &|new| bound(new, after).is_ok_and(|bound| bound == meant))
             .ok_or_else(|| SqlError::unsupported(format!("renaming an enum label used in {text}")))
     }
 
@@ -151,7 +154,7 @@ impl Ddl<'_> {
         }
         for index in &mut changed.indexes {
             let bind = |text: &str, binder: &mut Binder<'_>| {
-                Ok(tree_of(&Formula::of_text(text, &table.name, &table.columns, &binder.view)?).clone())
+                Ok(tree_of(&IndexExpr::from_text(text, &table.name, &table.columns, &binder.view)?).clone())
             };
             let text = |text: &str| rename(text, &bind);
             *index = index.rebound(&table.name, &table.columns, after, &text)?;
@@ -167,11 +170,11 @@ impl Ddl<'_> {
 }
 
 /// Returns the tables that use the enum type and whose expressions contain a literal equal to `label`.
-fn tables_naming(view: &CatalogView, oid: u32, label: &str) -> Vec<Arc<TableInfo>> {
+fn tables_naming(view: &CatalogSnapshot, oid: u32, label: &str) -> Vec<Arc<TableInfo>> {
     let of_type = |column: &ColumnInfo| column.ty.element().unwrap_or(column.ty).oid == oid;
     let concerns = |table: &TableInfo| {
-        let texts: Vec<&str> = table.texts().collect();
-        let uses = table.columns.iter().any(of_type) || texts.iter().any(|text| names_type(text, oid));
+        let texts: Vec<&str> = table.expression_texts().collect();
+        let uses = table.columns.iter().any(of_type) || texts.iter().any(|text| references_type(text, oid));
         uses && texts.iter().any(|text| has_literal(text, label))
     };
     let mut tables: Vec<Arc<TableInfo>> = view

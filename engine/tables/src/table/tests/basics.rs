@@ -37,7 +37,7 @@ async fn every_snapshot_sees_its_own_version() {
     let mut txn = bed.begin();
     bed.delete(&mut txn, id).await.unwrap();
     txn.commit().await.unwrap();
-    bed.system.tidy().await.unwrap();
+    bed.system.run_maintenance().await.unwrap();
     for (snapshot, row) in &snapshots {
         assert_eq!(bed.get(snapshot, id).await.as_ref(), Some(row));
         assert_eq!(bed.scan(snapshot).await, vec![(id, row.clone())]);
@@ -110,14 +110,14 @@ async fn rolled_back_heads_are_repaired_and_their_undo_pages_used_again() {
         }
         txn.rollback();
     }
-    let report = bed.system.tidy().await.unwrap();
+    let report = bed.system.run_maintenance().await.unwrap();
     assert!(report.repaired > 0);
     assert_eq!(report.reclaimed, 0, "somebody may still go through them");
     for (n, id) in ids.iter().enumerate() {
         assert_eq!(bed.get(&reader, *id).await, Some(vec![n as u8; 200]));
     }
     drop(reader);
-    let report = bed.system.tidy().await.unwrap();
+    let report = bed.system.run_maintenance().await.unwrap();
     assert!(report.reclaimed >= 10, "{report:?}");
     let pages = bed.system.undo.counts();
     // Repeating the workload reuses the reclaimed undo pages.
@@ -127,7 +127,7 @@ async fn rolled_back_heads_are_repaired_and_their_undo_pages_used_again() {
             bed.update(&mut txn, *id, &[7; 200]).await.unwrap();
         }
         txn.commit().await.unwrap();
-        bed.system.tidy().await.unwrap();
+        bed.system.run_maintenance().await.unwrap();
     }
     let after = bed.system.undo.counts();
     assert!(after.0 + after.1 <= pages.0 + pages.1 + 2, "{pages:?} then {after:?}");
@@ -183,7 +183,7 @@ async fn nothing_is_repaired_in_a_tree_that_was_dropped() {
     drop.drop_tree(tree).await.unwrap();
     drop.commit().await.unwrap();
     bed.system.free_dropped().await.unwrap();
-    let report = bed.system.tidy().await.unwrap();
+    let report = bed.system.run_maintenance().await.unwrap();
     assert_eq!(report.repaired, 0);
     assert!(report.reclaimed > 0);
     // The page now belongs to another tree, which has rows with the same ids.
@@ -194,7 +194,7 @@ async fn nothing_is_repaired_in_a_tree_that_was_dropped() {
     let id = table.insert(&mut txn, b"another").await.unwrap();
     txn.commit().await.unwrap();
     assert_eq!(id, RowId(1));
-    bed.system.tidy().await.unwrap();
+    bed.system.run_maintenance().await.unwrap();
     let mut out = Vec::new();
     assert!(table.get(&bed.now(), id, &mut out).await.unwrap());
     assert_eq!(out, b"another");

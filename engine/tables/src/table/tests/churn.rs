@@ -85,7 +85,7 @@ async fn an_index_leads_to_every_live_row_however_keys_move() {
             let mut removed = 0;
             while !over.load(Ordering::Relaxed) {
                 removed += bed.system.clean(&tables).await.unwrap().entries_removed;
-                bed.system.tidy().await.unwrap();
+                bed.system.run_maintenance().await.unwrap();
                 check(&bed, &index).await;
                 let report = bed.table.vacuum(std::slice::from_ref(&index)).await;
                 report.unwrap();

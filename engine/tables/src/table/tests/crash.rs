@@ -141,7 +141,7 @@ async fn undo_of_a_killed_engine_is_repaired_and_used_again() {
     for (n, id) in ids.iter().enumerate() {
         assert_eq!(after.get(&after.now(), *id).await, Some(vec![n as u8; 100]));
     }
-    let report = after.system.tidy().await.unwrap();
+    let report = after.system.run_maintenance().await.unwrap();
     assert_eq!(report.repaired, 100);
     assert!(report.reclaimed > 10, "{report:?}");
     for (n, id) in ids.iter().enumerate() {
@@ -193,7 +193,7 @@ async fn random_crash(steps: Vec<(u8, u8, bool)>) {
             .map_or(vec![at as u8, 0], |(_, _, value)| value.clone());
         assert_eq!(after.get(&after.now(), *id).await, Some(wanted));
     }
-    after.system.tidy().await.unwrap();
+    after.system.run_maintenance().await.unwrap();
     let scan = after.scan(&after.now()).await;
     assert_eq!(scan.len(), 4);
 }

@@ -251,7 +251,7 @@ impl Run {
                 self.model.remembered.push((self.bed.now(), rows));
             }
             Step::Tidy => {
-                self.bed.system.tidy().await.unwrap();
+                self.bed.system.run_maintenance().await.unwrap();
             }
             Step::Vacuum => {
                 self.bed.table.vacuum(&[]).await.unwrap();

@@ -34,7 +34,7 @@ async fn killed_after(log_bytes: u64) -> Opened {
         }
         txn.commit().await.unwrap();
         if rounds.is_multiple_of(16) {
-            bed.system.tidy().await.unwrap();
+            bed.system.run_maintenance().await.unwrap();
         }
     }
     let mut in_flight = Vec::new();

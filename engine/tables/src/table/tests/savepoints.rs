@@ -50,7 +50,7 @@ async fn a_row_outlives_the_undo_of_versions_that_were_rolled_back_on_top_of_eac
     txn.begin_statement();
     bed.update(&mut txn, row, b"two").await.unwrap();
     txn.rollback();
-    assert!(bed.system.tidy().await.unwrap().reclaimed > 0);
+    assert!(bed.system.run_maintenance().await.unwrap().reclaimed > 0);
     // Other transactions now reuse the undo pages.
     for _ in 0..3 {
         let mut txn = bed.begin();
@@ -86,7 +86,7 @@ async fn many_subtransactions_commit_at_one_lsn_or_not_at_all() {
     assert_eq!(bed.scan(&bed.now()).await, kept);
     let after = bed.crash().await;
     assert_eq!(after.scan(&after.now()).await, kept, "the commit table says so after a crash, too");
-    after.system.tidy().await.unwrap();
+    after.system.run_maintenance().await.unwrap();
     assert_eq!(after.scan(&after.now()).await, kept);
 }
 
@@ -162,6 +162,6 @@ async fn garbage_of_what_was_taken_back_is_swept_and_nothing_else() {
     txn.commit().await.unwrap();
     let report = bed.table.vacuum(std::slice::from_ref(&index)).await.unwrap();
     assert_eq!((report.rows_removed, report.entries_removed), (48, 96));
-    bed.system.tidy().await.unwrap();
+    bed.system.run_maintenance().await.unwrap();
     assert_eq!(bed.scan(&bed.now()).await, vec![(row, b"\x01a".to_vec())]);
 }

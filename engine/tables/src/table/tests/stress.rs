@@ -100,7 +100,7 @@ async fn bank(isolation: Isolation, cache: usize) {
         let (bed, over) = (bed.clone(), over.clone());
         others.push(tokio::spawn(async move {
             while !over.load(Ordering::Relaxed) {
-                bed.system.tidy().await.unwrap();
+                bed.system.run_maintenance().await.unwrap();
                 bed.table.vacuum(&[]).await.unwrap();
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
@@ -203,7 +203,7 @@ async fn a_cache_much_smaller_than_the_data_only_costs_time() {
     }
     assert!(bed.scan(&old).await.iter().all(|(_, row)| row[100] == b'x'));
     drop(old);
-    bed.system.tidy().await.unwrap();
+    bed.system.run_maintenance().await.unwrap();
     bed.table.vacuum(&[index]).await.unwrap();
     let rows = bed.scan(&bed.now()).await;
     let changes: u64 = rows.iter().map(|(_, row)| u64::from(row[100] - b'x')).sum();

@@ -7,7 +7,7 @@ use sextant_pages::buffer::{Stop, StorageError};
 use sextant_pages::mtr::MiniTxn;
 use sextant_redo::Lsn;
 
-use super::list::{Entry, Fate};
+use super::list::{DropAction, Entry};
 use super::pace::Pace;
 use crate::txn::{METRICS, TransactionSystem};
 
@@ -33,14 +33,14 @@ impl TransactionSystem {
     async fn settle_drop(&self, entry: &Entry, horizon: Lsn) -> Result<bool, StorageError> {
         let fate = self.pool().run(|| Ok(entry.fate(self.outcome(entry.by)?, horizon))).await?;
         match fate {
-            Fate::Undecided => Ok(false),
-            Fate::InUse => Ok(true),
-            Fate::Forget => {
+            DropAction::Undecided => Ok(false),
+            DropAction::InUse => Ok(true),
+            DropAction::Forget => {
                 self.pool().write(|mtr| self.drops.list.remove(mtr, entry)).await?;
                 Ok(false)
             }
-            Fate::Free if self.drops.given_up.lock().contains(&entry.root) => Ok(true),
-            Fate::Free => match self.free_tree(entry).await {
+            DropAction::Free if self.drops.given_up.lock().contains(&entry.root) => Ok(true),
+            DropAction::Free => match self.free_tree(entry).await {
                 Ok(()) => Ok(false),
                 Err(error @ StorageError::Volume(_)) => Err(error),
                 Err(error) if error.is_retryable() => Err(error),
@@ -59,7 +59,7 @@ impl TransactionSystem {
     async fn free_tree(&self, entry: &Entry) -> Result<(), StorageError> {
         let tree = Tree { root: entry.root };
         self.forget_table(tree);
-        let mut pace = Pace::new(self.commits.begun());
+        let mut pace = Pace::new(self.commits.next_id());
         let step = |mtr: &mut MiniTxn<'_>| {
             let freed = tree.free_some(mtr)?;
             if freed.root {
@@ -73,7 +73,7 @@ impl TransactionSystem {
             if freed.root {
                 return Ok(());
             }
-            if let Some(pause) = pace.after(self.commits.begun()) {
+            if let Some(pause) = pace.after(self.commits.next_id()) {
                 tokio::time::sleep(pause).await;
             }
         }

@@ -38,7 +38,7 @@ pub(super) struct Entry {
 
 /// The action to take for an entry of the pending drop list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(super) enum DropAction {
     /// The tree is unreachable, so free it.
     Free,
     /// Remove the entry and keep the tree, because its creation committed or its drop was rolled back.
@@ -78,14 +78,16 @@ impl Entry {
 
     /// Decides the action from the transaction's outcome, given that no snapshot is older than `horizon`. [`Fate::Free`] and
     /// [`Fate::Forget`] are final.
-    pub(super) fn fate(&self, outcome: Outcome, horizon: Lsn) -> Fate {
+    pub(super) fn fate(&self, outcome: Outcome, horizon: Lsn) -> DropAction {
         match (self.reason, outcome) {
-            (_, Outcome::InProgress) => Fate::Undecided,
-            (Reason::Created, Outcome::Committed(_)) | (Reason::Dropped, Outcome::Aborted) => Fate::Forget,
+            (_, Outcome::InProgress) => DropAction::Undecided,
+            (Reason::Created, Outcome::Committed(_)) | (Reason::Dropped, Outcome::Aborted) => {
+                DropAction::Forget
+            }
             // No other transaction could ever see the tree.
-            (Reason::Created, Outcome::Aborted) => Fate::Free,
-            (Reason::Dropped, Outcome::Committed(lsn)) if lsn <= horizon => Fate::Free,
-            (Reason::Dropped, Outcome::Committed(_)) => Fate::InUse,
+            (Reason::Created, Outcome::Aborted) => DropAction::Free,
+            (Reason::Dropped, Outcome::Committed(lsn)) if lsn <= horizon => DropAction::Free,
+            (Reason::Dropped, Outcome::Committed(_)) => DropAction::InUse,
         }
     }
 }
@@ -160,7 +162,13 @@ mod tests {
             let outcomes = [Outcome::InProgress, Outcome::Aborted, committed(50), committed(51)];
             outcomes.map(|outcome| entry(reason).fate(outcome, Lsn(50)))
         };
-        assert_eq!(fates(Reason::Created), [Fate::Undecided, Fate::Free, Fate::Forget, Fate::Forget]);
-        assert_eq!(fates(Reason::Dropped), [Fate::Undecided, Fate::Forget, Fate::Free, Fate::InUse]);
+        assert_eq!(
+            fates(Reason::Created),
+            [DropAction::Undecided, DropAction::Free, DropAction::Forget, DropAction::Forget]
+        );
+        assert_eq!(
+            fates(Reason::Dropped),
+            [DropAction::Undecided, DropAction::Forget, DropAction::Free, DropAction::InUse]
+        );
     }
 }

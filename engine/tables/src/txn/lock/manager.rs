@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use sextant_pages::waits::Wait;
 use tokio::sync::oneshot;
 
-use super::queue::{Acquired, Queue, Turns};
+use super::queue::{Acquired, Queue, QueuePolicy};
 use super::{LockKey, LockWait, Mode};
 use crate::txn::metrics::METRICS;
 use crate::txn::{Owner, TxId, TxnError};
@@ -23,7 +23,7 @@ const SHARDS: usize = 64;
 
 /// A record that an owner acquired an additional mode on a lock.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Taken {
+pub(crate) struct AcquiredLock {
     pub(crate) key: LockKey,
     /// The modes that the owner held on the lock before.
     pub(crate) before: u8,
@@ -65,11 +65,11 @@ impl Drop for Waiting<'_> {
     }
 }
 
-fn turns(key: LockKey, wait: LockWait) -> Turns {
+fn turns(key: LockKey, wait: LockWait) -> QueuePolicy {
     match (key, wait) {
-        (LockKey::Row(..), _) => Turns::Passed,
-        (_, LockWait::Block) => Turns::Kept,
-        (_, LockWait::NoWait) => Turns::KeptByAll,
+        (LockKey::Row(..), _) => QueuePolicy::BypassWaiters,
+        (_, LockWait::Block) => QueuePolicy::Fair,
+        (_, LockWait::NoWait) => QueuePolicy::Strict,
     }
 }
 
@@ -254,8 +254,8 @@ impl LockManager {
     }
 
     /// Undoes the given acquisitions in reverse order, restoring the modes that `owner` held before.
-    pub(crate) fn retract(&self, owner: Owner, taken: &[Taken]) {
-        for Taken { key, before } in taken.iter().rev() {
+    pub(crate) fn retract(&self, owner: Owner, taken: &[AcquiredLock]) {
+        for AcquiredLock { key, before } in taken.iter().rev() {
             self.with_held(*key, |queue| queue.reduce(owner, *before));
         }
     }

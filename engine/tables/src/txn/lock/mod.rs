@@ -4,6 +4,6 @@ mod manager;
 mod mode;
 mod queue;
 
-pub(crate) use manager::{LockManager, Taken};
+pub(crate) use manager::{AcquiredLock, LockManager};
 pub(crate) use mode::{DatabaseNumber, LockKey, Mode};
 pub use mode::{LockWait, RowLock, TableLock};

@@ -29,15 +29,15 @@ pub(super) struct Queue {
 
 /// Whether a new request queues behind earlier waiters that it conflicts with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Turns {
+pub(super) enum QueuePolicy {
     /// It queues behind them, except behind those that wait for a mode it already holds, since they could never go first.
-    Kept,
+    Fair,
     /// It queues behind all of them. PostgreSQL likewise rejects NOWAIT on a table or advisory lock as soon as a conflicting
     /// request is waiting.
-    KeptByAll,
+    Strict,
     /// It bypasses all waiters if it is compatible with the holders, as PostgreSQL does for rows. An insert that references a row
     /// therefore never waits behind a delete that is itself waiting.
-    Passed,
+    BypassWaiters,
 }
 
 /// The result of [`Queue::acquire`].
@@ -66,16 +66,16 @@ impl Queue {
     }
 
     /// Grants the lock unless a holder conflicts or, depending on `turns`, an earlier waiter does.
-    pub(super) fn acquire(&mut self, owner: Owner, mode: Mode, turns: Turns) -> Acquired {
+    pub(super) fn acquire(&mut self, owner: Owner, mode: Mode, turns: QueuePolicy) -> Acquired {
         let held = self.modes_of(owner);
         if held & mode.implied_by != 0 {
             return Acquired::Granted(None);
         }
         let overtakes = |w: &Waiter| w.owner != owner && w.mode.bit & mode.conflicts != 0;
         let before = match turns {
-            Turns::Kept => self.place(held),
-            Turns::KeptByAll => self.waiters.len(),
-            Turns::Passed => 0,
+            QueuePolicy::Fair => self.place(held),
+            QueuePolicy::Strict => self.waiters.len(),
+            QueuePolicy::BypassWaiters => 0,
         };
         let waits_its_turn = self.waiters.iter().take(before).any(overtakes);
         if waits_its_turn || self.holders_conflict(owner, mode) {
@@ -195,7 +195,7 @@ mod tests {
 
     fn wait(queue: &mut Queue, owner: Owner, lock: RowLock) -> oneshot::Receiver<()> {
         let (wake, woken) = oneshot::channel();
-        assert_eq!(queue.acquire(owner, lock.into(), Turns::Kept), Acquired::Blocked);
+        assert_eq!(queue.acquire(owner, lock.into(), QueuePolicy::Fair), Acquired::Blocked);
         queue.wait(owner, lock.into(), wake);
         woken
     }
@@ -203,8 +203,8 @@ mod tests {
     #[test]
     fn waiters_are_served_in_order_and_sharers_together() {
         let mut queue = Queue::default();
-        assert_eq!(queue.acquire(A, RowLock::Update.into(), Turns::Kept), Acquired::Granted(Some(0)));
-        assert_eq!(queue.acquire(A, RowLock::Share.into(), Turns::Kept), Acquired::Granted(None));
+        assert_eq!(queue.acquire(A, RowLock::Update.into(), QueuePolicy::Fair), Acquired::Granted(Some(0)));
+        assert_eq!(queue.acquire(A, RowLock::Share.into(), QueuePolicy::Fair), Acquired::Granted(None));
         let mut b = wait(&mut queue, B, RowLock::Share);
         let mut c = wait(&mut queue, C, RowLock::KeyShare);
         assert!(b.try_recv().is_err());
@@ -218,7 +218,7 @@ mod tests {
     #[test]
     fn a_newcomer_does_not_overtake_one_that_it_would_block() {
         let mut queue = Queue::default();
-        queue.acquire(A, RowLock::Share.into(), Turns::Kept);
+        queue.acquire(A, RowLock::Share.into(), QueuePolicy::Fair);
         let mut b = wait(&mut queue, B, RowLock::Update);
         let mut c = wait(&mut queue, C, RowLock::Share);
         assert_eq!(queue.blockers(C), vec![B]);
@@ -231,10 +231,13 @@ mod tests {
     #[test]
     fn where_turns_are_passed_a_newcomer_waits_for_holders_only() {
         let mut queue = Queue::default();
-        queue.acquire(A, RowLock::Share.into(), Turns::Passed);
+        queue.acquire(A, RowLock::Share.into(), QueuePolicy::BypassWaiters);
         let mut b = wait(&mut queue, B, RowLock::Update);
-        assert_eq!(queue.acquire(C, RowLock::Share.into(), Turns::Kept), Acquired::Blocked);
-        assert_eq!(queue.acquire(C, RowLock::Share.into(), Turns::Passed), Acquired::Granted(Some(0)));
+        assert_eq!(queue.acquire(C, RowLock::Share.into(), QueuePolicy::Fair), Acquired::Blocked);
+        assert_eq!(
+            queue.acquire(C, RowLock::Share.into(), QueuePolicy::BypassWaiters),
+            Acquired::Granted(Some(0))
+        );
         assert_eq!(queue.blockers(B), vec![A, C]);
         queue.remove(A);
         assert!(b.try_recv().is_err());
@@ -245,7 +248,7 @@ mod tests {
     #[test]
     fn giving_up_lets_those_behind_through() {
         let mut queue = Queue::default();
-        queue.acquire(A, RowLock::Share.into(), Turns::Kept);
+        queue.acquire(A, RowLock::Share.into(), QueuePolicy::Fair);
         let _b = wait(&mut queue, B, RowLock::Update);
         let mut c = wait(&mut queue, C, RowLock::Share);
         queue.give_up(B, RowLock::Update.into(), 0);
@@ -256,8 +259,8 @@ mod tests {
     #[test]
     fn an_upgrade_waits_for_the_other_holder_only() {
         let mut queue = Queue::default();
-        queue.acquire(A, RowLock::KeyShare.into(), Turns::Kept);
-        queue.acquire(B, RowLock::KeyShare.into(), Turns::Kept);
+        queue.acquire(A, RowLock::KeyShare.into(), QueuePolicy::Fair);
+        queue.acquire(B, RowLock::KeyShare.into(), QueuePolicy::Fair);
         let _c = wait(&mut queue, C, RowLock::Update);
         let mut a = wait(&mut queue, A, RowLock::Update);
         assert_eq!(queue.blockers(A), vec![B]);
@@ -270,15 +273,15 @@ mod tests {
         let table = |lock: TableLock| Mode::from(lock);
         let mut queue = Queue::default();
         for (owner, lock) in [(A, TableLock::AccessShare), (B, TableLock::RowExclusive)] {
-            assert_eq!(queue.acquire(owner, table(lock), Turns::Kept), Acquired::Granted(Some(0)));
+            assert_eq!(queue.acquire(owner, table(lock), QueuePolicy::Fair), Acquired::Granted(Some(0)));
         }
         let (wake, mut c) = oneshot::channel();
         queue.wait(C, table(TableLock::Share), wake);
         // C waits for B, not for A.
-        assert_eq!(queue.acquire(A, table(TableLock::RowExclusive), Turns::Kept), Acquired::Blocked);
+        assert_eq!(queue.acquire(A, table(TableLock::RowExclusive), QueuePolicy::Fair), Acquired::Blocked);
         let mode = table(TableLock::ShareRowExclusive);
-        assert_eq!(queue.acquire(B, mode, Turns::KeptByAll), Acquired::Blocked);
-        let got = queue.acquire(B, mode, Turns::Kept);
+        assert_eq!(queue.acquire(B, mode, QueuePolicy::Strict), Acquired::Blocked);
+        let got = queue.acquire(B, mode, QueuePolicy::Fair);
         assert!(matches!(got, Acquired::Granted(Some(_))), "{got:?}");
         queue.remove(B);
         assert!(c.try_recv().is_ok());
@@ -287,9 +290,12 @@ mod tests {
     #[test]
     fn going_back_to_a_weaker_mode_lets_others_through() {
         let mut queue = Queue::default();
-        queue.acquire(A, RowLock::KeyShare.into(), Turns::Kept);
+        queue.acquire(A, RowLock::KeyShare.into(), QueuePolicy::Fair);
         let before = Mode::from(RowLock::KeyShare).bit;
-        assert_eq!(queue.acquire(A, RowLock::Update.into(), Turns::Kept), Acquired::Granted(Some(before)));
+        assert_eq!(
+            queue.acquire(A, RowLock::Update.into(), QueuePolicy::Fair),
+            Acquired::Granted(Some(before))
+        );
         let mut b = wait(&mut queue, B, RowLock::Share);
         queue.reduce(A, before);
         assert!(b.try_recv().is_ok());

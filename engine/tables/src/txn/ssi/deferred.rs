@@ -4,29 +4,32 @@ use std::sync::Arc;
 
 use sextant_redo::Lsn;
 
-use super::core::{Deferred, Safety};
-use super::tracked::Serializable;
+use super::core::{Safety, SafetyCheckId};
+use super::tracked::SsiManager;
 
 /// A guard for a snapshot that awaits the safe-snapshot check. Dropping it ends the check.
-struct Judging {
-    all: Arc<Serializable>,
-    id: Deferred,
+struct SafetyCheckGuard {
+    all: Arc<SsiManager>,
+    id: SafetyCheckId,
 }
 
-impl Drop for Judging {
+impl Drop for SafetyCheckGuard {
     fn drop(&mut self) {
-        self.all.core.lock().judge_no_more(self.id);
+        self.all.core.lock().end_safety_check(self.id);
     }
 }
 
-impl Serializable {
+impl SsiManager {
     /// Takes a snapshot with `take` and waits until it is known to be safe. If it is unsafe, returns the LSN that must be durable
     /// before the next attempt.
-    pub(crate) async fn judge<P>(self: &Arc<Self>, take: impl FnOnce() -> (Lsn, P)) -> Result<P, Lsn> {
+    pub(crate) async fn wait_for_safe_snapshot<P>(
+        self: &Arc<Self>,
+        take: impl FnOnce() -> (Lsn, P),
+    ) -> Result<P, Lsn> {
         let (judging, pin) = {
             let mut core = self.core.lock();
             let (snapshot, pin) = take();
-            (Judging { all: self.clone(), id: core.defer(snapshot) }, pin)
+            (SafetyCheckGuard { all: self.clone(), id: core.start_safety_check(snapshot) }, pin)
         };
         loop {
             // Subscribe under the core's mutex, so that a transaction ending right after this check is not missed.
@@ -37,7 +40,7 @@ impl Serializable {
             match safety {
                 Safety::Safe => return Ok(pin),
                 Safety::Unsafe { until } => return Err(until),
-                Safety::Open => {
+                Safety::Undecided => {
                     let _waiting = round.upgrade();
                     ended.await;
                 }

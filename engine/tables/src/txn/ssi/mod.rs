@@ -27,4 +27,4 @@ mod deferred;
 mod tracked;
 
 pub(crate) use self::core::KeyRange;
-pub(crate) use tracked::{Serializable, Tracked};
+pub(crate) use tracked::{SsiHandle, SsiManager};

@@ -6,12 +6,12 @@ use parking_lot::Mutex;
 use sextant_redo::Lsn;
 use tokio::sync::Notify;
 
-use super::core::{KeyRange, Limits, Refused, Ssi, Sxact};
+use super::core::{KeyRange, Limits, SerializationFailure, Ssi, Sxact};
 use crate::txn::{FIRST_USER_OID, METRICS, TxId, TxnError};
 
 /// The shared SSI state of a database's serializable transactions.
 #[derive(Debug)]
-pub(crate) struct Serializable {
+pub(crate) struct SsiManager {
     pub(super) core: Mutex<Ssi>,
     /// Notified when a transaction ends while a safe-snapshot check is pending.
     pub(super) ended: Notify,
@@ -21,14 +21,14 @@ pub(crate) struct Serializable {
 
 /// The SSI handle of one serializable transaction, shared with its snapshots.
 #[derive(Debug)]
-pub(crate) struct Tracked {
-    all: Arc<Serializable>,
+pub(crate) struct SsiHandle {
+    all: Arc<SsiManager>,
     id: Sxact,
 }
 
-impl Serializable {
-    pub(crate) fn new() -> Arc<Serializable> {
-        Arc::new(Serializable {
+impl SsiManager {
+    pub(crate) fn new() -> Arc<SsiManager> {
+        Arc::new(SsiManager {
             core: Mutex::new(Ssi::new(Limits::default())),
             ended: Notify::new(),
             round: Mutex::default(),
@@ -41,23 +41,26 @@ impl Serializable {
         self: &Arc<Self>,
         read_only: bool,
         take: impl FnOnce() -> (Lsn, P),
-    ) -> (P, Option<Arc<Tracked>>) {
+    ) -> (P, Option<Arc<SsiHandle>>) {
         let mut core = self.core.lock();
         let (snapshot, pin) = take();
         let begun = core.begin(snapshot, read_only);
         METRICS.serializable_kept.set(core.len() as i64);
-        (pin, begun.map(|id| Arc::new(Tracked { all: self.clone(), id })))
+        (pin, begun.map(|id| Arc::new(SsiHandle { all: self.clone(), id })))
     }
 
     /// Promotes all reads of a dropped index to reads of its whole table.
-    pub(crate) fn index_goes(&self, index: u32, table: u32) {
-        self.core.lock().index_goes(index, table);
+    pub(crate) fn index_dropped(&self, index: u32, table: u32) {
+        self.core.lock().index_dropped(index, table);
     }
 }
 
-impl Tracked {
-    fn ask(&self, f: impl FnOnce(&mut Ssi, Sxact) -> Result<(), Refused>) -> Result<(), TxnError> {
-        f(&mut self.all.core.lock(), self.id).map_err(|Refused| {
+impl SsiHandle {
+    fn ask(
+        &self,
+        f: impl FnOnce(&mut Ssi, Sxact) -> Result<(), SerializationFailure>,
+    ) -> Result<(), TxnError> {
+        f(&mut self.all.core.lock(), self.id).map_err(|SerializationFailure| {
             METRICS.serializable_refused.inc();
             TxnError::Dependencies
         })
@@ -78,11 +81,11 @@ impl Tracked {
     }
 
     /// Records that the reader skipped a version, written by `by`, that is newer than its snapshot.
-    pub(crate) fn missed(&self, relation: u32, by: TxId) -> Result<(), TxnError> {
+    pub(crate) fn skipped_version(&self, relation: u32, by: TxId) -> Result<(), TxnError> {
         if relation < FIRST_USER_OID {
             return Ok(());
         }
-        self.ask(|core, me| core.missed(me, by))
+        self.ask(|core, me| core.skipped_version(me, by))
     }
 
     /// Checks a written range of a table or index for conflicts with readers. Call this after writing.
@@ -107,7 +110,7 @@ impl Tracked {
     fn end(&self, f: impl FnOnce(&mut Ssi, Sxact)) {
         let mut core = self.all.core.lock();
         f(&mut core, self.id);
-        if core.is_judging() {
+        if core.has_safety_checks() {
             *self.all.round.lock() = Arc::default();
             self.all.ended.notify_waiters();
         }

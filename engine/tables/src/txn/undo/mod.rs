@@ -7,5 +7,5 @@ mod space;
 
 pub(crate) use page::{append, read_record};
 pub(crate) use reclaim::ReclaimReport;
-pub(crate) use record::{Newer, encode};
-pub(crate) use space::{Slot, UndoSpace};
+pub(crate) use record::{NewerVersion, encode};
+pub(crate) use space::{UndoSlot, UndoSpace};

@@ -14,7 +14,7 @@ use sextant_pages::mtr::{MiniTxn, PageHandle};
 use sextant_pages::space::{PAGE_TYPE, page_type};
 use sextant_redo::{PAGE_SIZE, PageId};
 
-use super::Slot;
+use super::UndoSlot;
 use super::record::UndoRecord;
 use crate::txn::version::UndoRef;
 
@@ -48,7 +48,7 @@ pub(super) fn format(mtr: &mut MiniTxn<'_>, handle: PageHandle) {
 }
 
 /// Appends a record and returns its location, or `None` if the page is full.
-pub(crate) fn append(mtr: &mut MiniTxn<'_>, slot: &Slot, record: &[u8]) -> Step<Option<UndoRef>> {
+pub(crate) fn append(mtr: &mut MiniTxn<'_>, slot: &UndoSlot, record: &[u8]) -> Step<Option<UndoRef>> {
     let handle = mtr.latch(slot.page)?;
     let at = if slot.is_reused() { START } else { end_of(slot.page, mtr.bytes(handle))? };
     let end = at + record.len();

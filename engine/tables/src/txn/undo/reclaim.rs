@@ -167,7 +167,7 @@ impl TransactionSystem {
     fn unhide(&self, tree: &Tree, row: u64, head: Header, bytes: &mut Vec<u8>) -> Step<Header> {
         let mut header = head;
         while self.outcome(header.txid)? == Outcome::Aborted {
-            match self.older(tree, row, &header, bytes)? {
+            match self.previous_version(tree, row, &header, bytes)? {
                 Some(older) => header = older,
                 None => break,
             }

@@ -40,7 +40,7 @@ pub(crate) struct UndoRecord<'a> {
 
 /// The newer row version, as input to [`encode`].
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Newer<'a> {
+pub(crate) struct NewerVersion<'a> {
     /// The transaction that writes the version.
     pub(crate) writer: TxId,
     /// The root page of the row's tree.
@@ -55,7 +55,7 @@ fn common(a: impl Iterator<Item = u8>, b: impl Iterator<Item = u8>) -> usize {
 }
 
 /// Appends the undo record that restores the version `old`, with contents `old_bytes`, from `newer`.
-pub(crate) fn encode(newer: Newer<'_>, old: &Header, old_bytes: &[u8], out: &mut Vec<u8>) {
+pub(crate) fn encode(newer: NewerVersion<'_>, old: &Header, old_bytes: &[u8], out: &mut Vec<u8>) {
     let start = out.len();
     out.extend_from_slice(&[0, 0]);
     put_varint(out, newer.writer.0);
@@ -147,7 +147,7 @@ mod tests {
         let (mut old, mut new) = (vec![7; 100], vec![7; 100]);
         old[50] = 1;
         new[50] = 2;
-        let newer = Newer { writer: TxId(70_100), root: PageId(300), row: 5000, bytes: &new };
+        let newer = NewerVersion { writer: TxId(70_100), root: PageId(300), row: 5000, bytes: &new };
         let mut out = Vec::new();
         encode(newer, &old_header(), &old, &mut out);
         assert!(out.len() <= 32, "{} bytes", out.len());
@@ -166,7 +166,7 @@ mod tests {
             if !has_undo {
                 header.undo = None;
             }
-            let newer = Newer { writer: TxId(9), root: PageId(4), row: 11, bytes: &new };
+            let newer = NewerVersion { writer: TxId(9), root: PageId(4), row: 11, bytes: &new };
             let mut out = vec![0xEE];
             encode(newer, &header, &old, &mut out);
             let end = out.len();

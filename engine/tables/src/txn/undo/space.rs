@@ -22,16 +22,16 @@ const REUSABLE_MAX: usize = 512;
 
 /// The exclusive right to append to one undo page.
 #[derive(Debug)]
-pub(crate) struct Slot {
+pub(crate) struct UndoSlot {
     pub(crate) page: PageId,
     /// Whether the page's old records are obsolete, so that the first append starts at its beginning.
     reused: AtomicBool,
 }
 
-impl Slot {
-    fn new(page: PageId, reused: bool) -> Slot {
+impl UndoSlot {
+    fn new(page: PageId, reused: bool) -> UndoSlot {
         let reused = AtomicBool::new(reused);
-        Slot { page, reused }
+        UndoSlot { page, reused }
     }
 
     /// Whether the next append starts at the page's beginning.
@@ -84,14 +84,14 @@ impl UndoSpace {
     }
 
     /// Acquires a page to append to, and allocates one if none is available.
-    pub(crate) async fn take(&self, pool: &BufferPool) -> Result<Slot, StorageError> {
+    pub(crate) async fn take(&self, pool: &BufferPool) -> Result<UndoSlot, StorageError> {
         {
             let mut state = self.state.lock();
             if let Some(page) = state.open.pop() {
-                return Ok(Slot::new(page, false));
+                return Ok(UndoSlot::new(page, false));
             }
             if let Some(page) = state.reusable.pop() {
-                return Ok(Slot::new(page, true));
+                return Ok(UndoSlot::new(page, true));
             }
         }
         let step = |mtr: &mut sextant_pages::mtr::MiniTxn<'_>| {
@@ -113,11 +113,11 @@ impl UndoSpace {
             state.known.insert(page);
         }
         METRICS.undo_pages.inc();
-        Ok(Slot::new(page, false))
+        Ok(UndoSlot::new(page, false))
     }
 
     /// Returns a transaction's page to the pool when the transaction ends.
-    pub(crate) fn give_back(&self, slot: Slot) {
+    pub(crate) fn give_back(&self, slot: UndoSlot) {
         let mut state = self.state.lock();
         if slot.is_reused() {
             state.reusable.push(slot.page);
@@ -127,7 +127,7 @@ impl UndoSpace {
     }
 
     /// Queues a full page for reclamation.
-    pub(crate) fn seal(&self, slot: Slot) {
+    pub(crate) fn seal(&self, slot: UndoSlot) {
         self.state.lock().sealed.push_back(Sealed { page: slot.page, until: None });
     }
 

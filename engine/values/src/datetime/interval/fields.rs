@@ -56,7 +56,7 @@ impl IntervalFields {
     }
 
     /// Returns the modifier as it is written after `interval` in a type name.
-    pub(crate) fn spelled(self) -> String {
+    pub(crate) fn type_name_suffix(self) -> String {
         let fields = NAMES.iter().find(|(mask, _)| *mask == self.mask);
         let fields = fields.map(|(_, name)| format!(" {name}")).unwrap_or_default();
         if self.digits == ALL_DIGITS { fields } else { format!("{fields}({})", self.digits) }

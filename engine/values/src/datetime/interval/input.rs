@@ -18,7 +18,7 @@ type Read<T> = Result<T, Fault>;
 /// Parses an interval and applies the type modifier of `ty`.
 pub(crate) fn parse_interval(text: &str, ty: SqlType, style: IntervalStyle) -> SqlResult<Interval> {
     let fields = IntervalFields::of(ty);
-    let lower = token::with_signs(&text.trim().to_ascii_lowercase());
+    let lower = token::attach_signs(&text.trim().to_ascii_lowercase());
     let read = match token::tokens(&lower) {
         Some(tokens) => Sum::read(&tokens, fields, style == IntervalStyle::SqlStandard),
         None => Err(Fault::Syntax),
@@ -121,7 +121,7 @@ impl Sum {
                     unit = Some(next);
                 }
                 Kind::Word if text == "ago" => ago = true,
-                Kind::Word => unit = Some(Unit::of_length(text).ok_or(Fault::Syntax)?),
+                Kind::Word => unit = Some(Unit::duration_unit(text).ok_or(Fault::Syntax)?),
             }
         }
         if sum.seen == 0 {

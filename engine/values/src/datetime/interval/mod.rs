@@ -53,14 +53,14 @@ impl Interval {
     }
 
     /// Returns the total length in microseconds, assuming 30-day months and 24-hour days.
-    pub(crate) fn span(self) -> i128 {
+    pub(crate) fn total_micros(self) -> i128 {
         let days = i128::from(self.months) * i128::from(DAYS_PER_MONTH) + i128::from(self.days);
         days * i128::from(USECS_PER_DAY) + i128::from(self.micros)
     }
 
     /// Compares intervals as SQL does, treating a month as 30 days.
     pub(crate) fn compare(self, other: Interval) -> Ordering {
-        self.span().cmp(&other.span())
+        self.total_micros().cmp(&other.total_micros())
     }
 
     fn zip(
@@ -137,7 +137,7 @@ impl Interval {
 
     /// Implements `justify_interval`: justifies hours and days so that all fields have the same sign.
     pub(crate) fn justify(self) -> SqlResult<Interval> {
-        let span = self.span();
+        let span = self.total_micros();
         let per_month = i128::from(USECS_PER_DAY) * i128::from(DAYS_PER_MONTH);
         // All fields derive from one total, so they share its sign.
         let months = i32::try_from(span / per_month).map_err(|_| out_of_range())?;

@@ -5,22 +5,27 @@
 //! committed; then T2 if it can still be aborted, so that its retry does not conflict with T3 again; otherwise T1.
 
 use super::entry::{Entry, Phase};
-use super::{Refused, Ssi, Sxact};
+use super::{SerializationFailure, Ssi, Sxact};
 
 impl Ssi {
     /// Records an rw-conflict from `reader` to `writer`, one of which is `me`. Fails instead if the edge completes a dangerous
     /// structure in which `me` must abort.
-    pub(super) fn conflict(&mut self, reader: Sxact, writer: Sxact, me: Sxact) -> Result<(), Refused> {
+    pub(super) fn conflict(
+        &mut self,
+        reader: Sxact,
+        writer: Sxact,
+        me: Sxact,
+    ) -> Result<(), SerializationFailure> {
         let (Some(r), Some(w)) = (self.txns.get(&reader), self.txns.get(&writer)) else { return Ok(()) };
         // An edge that involves the summary is always rechecked, because it may concern another summarized transaction.
-        if r.missed.contains(&writer) && ![reader, writer].contains(&Sxact::SUMMARY) {
+        if r.conflicts_out.contains(&writer) && ![reader, writer].contains(&Sxact::SUMMARY) {
             return Ok(());
         }
         if self.writer_is_pivot(r, w) || self.reader_is_pivot(r, w) {
             let victim = if w.prepared().is_some() { me } else { writer };
             self.doom(victim);
             if victim == me {
-                return Err(Refused);
+                return Err(SerializationFailure);
             }
         }
         self.link(reader, writer);
@@ -29,10 +34,10 @@ impl Ssi {
 
     pub(super) fn link(&mut self, reader: Sxact, writer: Sxact) {
         if let Some(entry) = self.txns.get_mut(&reader) {
-            entry.missed.insert(writer);
+            entry.conflicts_out.insert(writer);
         }
         if let Some(entry) = self.txns.get_mut(&writer) {
-            entry.missed_by.insert(reader);
+            entry.conflicts_in.insert(reader);
         }
     }
 
@@ -46,8 +51,8 @@ impl Ssi {
     fn writer_is_pivot(&self, reader: &Entry, writer: &Entry) -> bool {
         let first = |order: u64| order <= reader.committed() && order <= writer.committed();
         // A discarded transaction committed before the snapshot of every running reader.
-        writer.missed_before.is_some_and(first)
-            || writer.missed.iter().filter_map(|id| self.txns.get(id)).any(|t3| {
+        writer.earliest_discarded_conflict.is_some_and(first)
+            || writer.conflicts_out.iter().filter_map(|id| self.txns.get(id)).any(|t3| {
                 t3.prepared().is_some_and(first) && (!reader.read_only || t3.may_be_seen_at(reader.snapshot))
             })
     }
@@ -60,15 +65,15 @@ impl Ssi {
                 && t1.committed() >= order
                 && (!t1.read_only || writer.may_be_seen_at(t1.snapshot))
         };
-        !reader.read_only && reader.missed_by.iter().filter_map(|id| self.txns.get(id)).any(in_danger)
+        !reader.read_only && reader.conflicts_in.iter().filter_map(|id| self.txns.get(id)).any(in_danger)
     }
 
     /// Dooms the pivot of every dangerous structure in which `me`, which is about to commit, is T3. If a pivot has already
     /// prepared, `me` fails instead.
-    pub(super) fn refuse_pivots(&mut self, me: Sxact) -> Result<(), Refused> {
+    pub(super) fn refuse_pivots(&mut self, me: Sxact) -> Result<(), SerializationFailure> {
         let Some(entry) = self.txns.get(&me) else { return Ok(()) };
         let mut pivots = Vec::new();
-        for near in &entry.missed_by {
+        for near in &entry.conflicts_in {
             let Some(t2) = self.txns.get(near) else { continue };
             if t2.is_committed() || t2.is_doomed() {
                 continue;
@@ -78,10 +83,10 @@ impl Ssi {
                 let may = |t1: &Entry| !t1.is_committed() && !t1.read_only && !t1.is_doomed();
                 *id == me || self.txns.get(id).is_some_and(may)
             };
-            if t2.missed_by.iter().any(in_danger) {
+            if t2.conflicts_in.iter().any(in_danger) {
                 if t2.prepared().is_some() {
                     self.doom(me);
-                    return Err(Refused);
+                    return Err(SerializationFailure);
                 }
                 pivots.push(*near);
             }

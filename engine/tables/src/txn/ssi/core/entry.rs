@@ -39,11 +39,11 @@ pub(super) struct Entry {
     /// The transaction and subtransaction ids with which it writes.
     pub(super) ids: Vec<TxId>,
     /// The outgoing rw-conflicts: transactions whose writes this one did not see.
-    pub(super) missed: BTreeSet<Sxact>,
+    pub(super) conflicts_out: BTreeSet<Sxact>,
     /// The incoming rw-conflicts: transactions that did not see this one's writes.
-    pub(super) missed_by: BTreeSet<Sxact>,
+    pub(super) conflicts_in: BTreeSet<Sxact>,
     /// The earliest prepare order among outgoing conflicts whose transactions have been discarded.
-    pub(super) missed_before: Option<u64>,
+    pub(super) earliest_discarded_conflict: Option<u64>,
 }
 
 impl Entry {
@@ -54,9 +54,9 @@ impl Entry {
             phase,
             reads: BTreeMap::new(),
             ids: Vec::new(),
-            missed: BTreeSet::new(),
-            missed_by: BTreeSet::new(),
-            missed_before: None,
+            conflicts_out: BTreeSet::new(),
+            conflicts_in: BTreeSet::new(),
+            earliest_discarded_conflict: None,
         }
     }
 
@@ -104,6 +104,7 @@ impl Entry {
     }
 
     pub(super) fn note_missed_before(&mut self, order: u64) {
-        self.missed_before = Some(self.missed_before.map_or(order, |known| known.min(order)));
+        self.earliest_discarded_conflict =
+            Some(self.earliest_discarded_conflict.map_or(order, |known| known.min(order)));
     }
 }

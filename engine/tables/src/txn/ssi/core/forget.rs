@@ -38,14 +38,14 @@ impl Ssi {
         for written in &entry.ids {
             self.ids.remove(written);
         }
-        for other in &entry.missed {
+        for other in &entry.conflicts_out {
             if let Some(other) = self.txns.get_mut(other) {
-                other.missed_by.remove(&id);
+                other.conflicts_in.remove(&id);
             }
         }
-        for other in &entry.missed_by {
+        for other in &entry.conflicts_in {
             let Some(other) = self.txns.get_mut(other) else { continue };
-            other.missed.remove(&id);
+            other.conflicts_out.remove(&id);
             if let Some(order) = entry.prepared() {
                 other.note_missed_before(order);
             }
@@ -55,11 +55,12 @@ impl Ssi {
 
     fn sum_up(&mut self, id: Sxact) {
         let Some(one) = self.txns.get_mut(&id) else { return };
-        let (missed, missed_by) = (std::mem::take(&mut one.missed), std::mem::take(&mut one.missed_by));
+        let (missed, missed_by) =
+            (std::mem::take(&mut one.conflicts_out), std::mem::take(&mut one.conflicts_in));
         for other in missed.iter().chain(&missed_by) {
             if let Some(other) = self.txns.get_mut(other) {
-                other.missed.remove(&id);
-                other.missed_by.remove(&id);
+                other.conflicts_out.remove(&id);
+                other.conflicts_in.remove(&id);
             }
         }
         let Some(one) = self.drop_entry(id) else { return };
@@ -78,7 +79,7 @@ impl Ssi {
         let first_prepare = summary.prepared().unwrap_or(prepared);
         summary.snapshot = summary.snapshot.max(one.snapshot);
         summary.read_only &= one.read_only;
-        if let Some(order) = one.missed_before {
+        if let Some(order) = one.earliest_discarded_conflict {
             summary.note_missed_before(order);
         }
         // An edge between summarized transactions can no longer be represented, so record it as a discarded conflict.

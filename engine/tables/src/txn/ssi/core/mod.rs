@@ -25,8 +25,8 @@ use sextant_redo::Lsn;
 use self::entry::{Entry, Phase};
 pub(crate) use self::ranges::KeyRange;
 use self::ranges::RangeSet;
-use self::safe::Judged;
-pub(crate) use self::safe::{Deferred, Safety};
+use self::safe::SafetyCheck;
+pub(crate) use self::safe::{Safety, SafetyCheckId};
 use crate::txn::TxId;
 
 /// The id of a serializable transaction, named after PostgreSQL's `SERIALIZABLEXACT`.
@@ -40,7 +40,7 @@ impl Sxact {
 
 /// A serialization failure: the transaction must be rolled back (40001).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Refused;
+pub(crate) struct SerializationFailure;
 
 /// The limits on the memory that SSI uses.
 #[derive(Clone, Copy, Debug)]
@@ -74,7 +74,7 @@ pub(crate) struct Ssi {
     /// The retained committed transactions, ordered by the LSN at which they finished.
     kept: BTreeSet<(Lsn, Sxact)>,
     /// The snapshots that await the safe-snapshot check.
-    deferred: BTreeMap<Deferred, Judged>,
+    deferred: BTreeMap<SafetyCheckId, SafetyCheck>,
     /// The newest snapshot so far. No later snapshot is below it.
     newest: Lsn,
     last: u64,
@@ -130,12 +130,17 @@ impl Ssi {
         }
     }
 
-    fn go_on(&self, me: Sxact) -> Result<(), Refused> {
-        if self.txns.get(&me).is_some_and(Entry::is_doomed) { Err(Refused) } else { Ok(()) }
+    fn go_on(&self, me: Sxact) -> Result<(), SerializationFailure> {
+        if self.txns.get(&me).is_some_and(Entry::is_doomed) { Err(SerializationFailure) } else { Ok(()) }
     }
 
     /// Records that `me` is about to read a key range of a relation.
-    pub(crate) fn read(&mut self, me: Sxact, relation: u32, range: &KeyRange) -> Result<(), Refused> {
+    pub(crate) fn read(
+        &mut self,
+        me: Sxact,
+        relation: u32,
+        range: &KeyRange,
+    ) -> Result<(), SerializationFailure> {
         self.go_on(me)?;
         if let Some(entry) = self.txns.get_mut(&me) {
             add_read(&mut entry.reads, relation, range, &mut self.ranges, self.limits);
@@ -144,7 +149,7 @@ impl Ssi {
     }
 
     /// Records that `me` skipped a row version that transaction `by` wrote and that is too new for its snapshot.
-    pub(crate) fn missed(&mut self, me: Sxact, by: TxId) -> Result<(), Refused> {
+    pub(crate) fn skipped_version(&mut self, me: Sxact, by: TxId) -> Result<(), SerializationFailure> {
         self.go_on(me)?;
         let summed =
             || self.summed_ids.overlaps(&KeyRange::numbers(by.0..by.0 + 1)).then_some(Sxact::SUMMARY);
@@ -161,7 +166,12 @@ impl Ssi {
     }
 
     /// Records that `me` has written in a key range of a relation, and adds a conflict for each concurrent reader of it.
-    pub(crate) fn wrote(&mut self, me: Sxact, relation: u32, range: &KeyRange) -> Result<(), Refused> {
+    pub(crate) fn wrote(
+        &mut self,
+        me: Sxact,
+        relation: u32,
+        range: &KeyRange,
+    ) -> Result<(), SerializationFailure> {
         self.go_on(me)?;
         let Some(snapshot) = self.txns.get(&me).map(|entry| entry.snapshot) else { return Ok(()) };
         let has_read = |entry: &Entry| entry.reads.get(&relation).is_some_and(|set| set.overlaps(range));
@@ -176,7 +186,7 @@ impl Ssi {
     }
 
     /// Runs the pre-commit check for `me`. If it succeeds, SSI will not abort `me` later.
-    pub(crate) fn prepare(&mut self, me: Sxact) -> Result<(), Refused> {
+    pub(crate) fn prepare(&mut self, me: Sxact) -> Result<(), SerializationFailure> {
         self.go_on(me)?;
         self.refuse_pivots(me)?;
         self.order += 1;
@@ -205,10 +215,10 @@ impl Ssi {
         self.decide(me, None);
         // The writes were rolled back, so readers that did not see them have no conflict.
         for other in
-            self.txns.get_mut(&me).map(|entry| std::mem::take(&mut entry.missed_by)).unwrap_or_default()
+            self.txns.get_mut(&me).map(|entry| std::mem::take(&mut entry.conflicts_in)).unwrap_or_default()
         {
             if let Some(other) = self.txns.get_mut(&other) {
-                other.missed.remove(&me);
+                other.conflicts_out.remove(&me);
             }
         }
         if let Some(entry) = self.drop_entry(me) {
@@ -218,7 +228,7 @@ impl Ssi {
     }
 
     /// Promotes all reads of a dropped index to reads of its whole table.
-    pub(crate) fn index_goes(&mut self, index: u32, table: u32) {
+    pub(crate) fn index_dropped(&mut self, index: u32, table: u32) {
         for entry in self.txns.values_mut() {
             if let Some(set) = entry.reads.remove(&index) {
                 self.ranges -= set.len();

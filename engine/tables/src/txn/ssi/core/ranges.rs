@@ -68,7 +68,7 @@ impl KeyRange {
     }
 
     /// Returns the intersection of two ranges.
-    pub(crate) fn and(&self, other: &KeyRange) -> KeyRange {
+    pub(crate) fn intersection(&self, other: &KeyRange) -> KeyRange {
         let low = self.low.clone().max(other.low.clone());
         let high = match (&self.high, &other.high) {
             (Some(a), Some(b)) => Some(a.min(b).clone()),

@@ -14,13 +14,13 @@ use super::{Ssi, Sxact};
 
 /// The id of a snapshot that awaits the safe-snapshot check.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct Deferred(u64);
+pub(crate) struct SafetyCheckId(u64);
 
 /// The result of the safe-snapshot check so far.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Safety {
     /// A concurrent writer has not ended yet, so the result is unknown.
-    Open,
+    Undecided,
     Safe,
     /// The snapshot must not be used. A new snapshot at `until` or above sees the commit that made it unsafe.
     Unsafe {
@@ -30,7 +30,7 @@ pub(crate) enum Safety {
 
 /// The state of the safe-snapshot check for one snapshot.
 #[derive(Debug)]
-pub(super) struct Judged {
+pub(super) struct SafetyCheck {
     snapshot: Lsn,
     /// The concurrent writers that may still commit and make the snapshot unsafe.
     undecided: BTreeSet<Sxact>,
@@ -40,10 +40,10 @@ pub(super) struct Judged {
 
 impl Ssi {
     /// Starts the safe-snapshot check for a read-only transaction's snapshot, which must not be below any earlier one.
-    pub(crate) fn defer(&mut self, snapshot: Lsn) -> Deferred {
+    pub(crate) fn start_safety_check(&mut self, snapshot: Lsn) -> SafetyCheckId {
         self.newest = self.newest.max(snapshot);
         self.forget();
-        let mut judged = Judged { snapshot, undecided: BTreeSet::new(), spoiled: None };
+        let mut judged = SafetyCheck { snapshot, undecided: BTreeSet::new(), spoiled: None };
         for (id, entry) in &self.txns {
             match entry.phase {
                 _ if entry.read_only || entry.is_over_at(snapshot) => {}
@@ -57,27 +57,27 @@ impl Ssi {
             }
         }
         self.last += 1;
-        let id = Deferred(self.last);
+        let id = SafetyCheckId(self.last);
         self.deferred.insert(id, judged);
         id
     }
 
     /// Returns the current result of a safe-snapshot check.
-    pub(crate) fn safety(&self, id: Deferred) -> Safety {
+    pub(crate) fn safety(&self, id: SafetyCheckId) -> Safety {
         match self.deferred.get(&id) {
-            Some(Judged { spoiled: Some(until), .. }) => Safety::Unsafe { until: *until },
-            Some(judged) if !judged.undecided.is_empty() => Safety::Open,
+            Some(SafetyCheck { spoiled: Some(until), .. }) => Safety::Unsafe { until: *until },
+            Some(judged) if !judged.undecided.is_empty() => Safety::Undecided,
             Some(_) | None => Safety::Safe,
         }
     }
 
     /// Ends a safe-snapshot check and discards its state.
-    pub(crate) fn judge_no_more(&mut self, id: Deferred) {
+    pub(crate) fn end_safety_check(&mut self, id: SafetyCheckId) {
         self.deferred.remove(&id);
     }
 
     /// Whether any safe-snapshot check is pending.
-    pub(crate) fn is_judging(&self) -> bool {
+    pub(crate) fn has_safety_checks(&self) -> bool {
         !self.deferred.is_empty()
     }
 
@@ -100,6 +100,6 @@ impl Ssi {
     /// transactions are visible to every current snapshot.
     fn spoils(&self, missed: &Entry, snapshot: Lsn) -> bool {
         let is_seen = |id: &Sxact| self.txns.get(id).is_some_and(|t3| t3.may_be_seen_at(snapshot));
-        missed.missed_before.is_some() || missed.missed.iter().any(is_seen)
+        missed.earliest_discarded_conflict.is_some() || missed.conflicts_out.iter().any(is_seen)
     }
 }

@@ -50,7 +50,7 @@ fn a_transaction_that_stays_costs_no_more_than_the_limits() {
         assert_eq!(counted, ssi.ranges);
     }
     // Summarized transactions still cause conflicts, through both their writes and their reads.
-    ssi.missed(stays, TxId(15)).unwrap();
+    ssi.skipped_version(stays, TxId(15)).unwrap();
     ssi.wrote(stays, 20_001, &row(0)).unwrap_err();
     ssi.rolled_back(stays);
     let last = ssi.begin(Lsn(20_000), false).expect("it writes");
@@ -69,7 +69,7 @@ fn rows_are_promoted_to_wider_ranges_before_the_whole_table() {
     let touches = |ssi: &mut Ssi, n: u64| {
         let writer = ssi.begin(Lsn(1), false).expect("it writes");
         ssi.wrote(writer, 20_000, &row(n)).unwrap();
-        let missed = ssi.txns[&reader].missed.contains(&writer);
+        let missed = ssi.txns[&reader].conflicts_out.contains(&writer);
         ssi.rolled_back(writer);
         missed
     };
@@ -83,9 +83,9 @@ fn what_was_read_in_an_index_that_goes_was_read_in_its_table() {
     let mut ssi = Ssi::new(LIMITS);
     let reader = ssi.begin(Lsn(1), false).expect("it writes");
     ssi.read(reader, 20_001, &KeyRange::key(b"a")).unwrap();
-    ssi.index_goes(20_001, 20_000);
+    ssi.index_dropped(20_001, 20_000);
     let writer = ssi.begin(Lsn(1), false).expect("it writes");
     ssi.wrote(writer, 20_000, &row(77)).unwrap();
-    assert!(ssi.txns[&reader].missed.contains(&writer));
+    assert!(ssi.txns[&reader].conflicts_out.contains(&writer));
     assert_eq!(ssi.ranges, 1);
 }

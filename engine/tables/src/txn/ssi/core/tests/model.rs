@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_redo::Lsn;
 
-use super::super::{Deferred, KeyRange, Limits, Refused, Safety, Ssi, Sxact};
+use super::super::{KeyRange, Limits, Safety, SafetyCheckId, SerializationFailure, Ssi, Sxact};
 use super::serial::{Done, Key, State, is_serializable};
 use crate::txn::TxId;
 
@@ -68,7 +68,7 @@ pub(super) struct World {
     log_end: u64,
     durable: u64,
     /// The snapshot of a report that awaits the safe-snapshot check.
-    waiting: Option<(Deferred, u64)>,
+    waiting: Option<(SafetyCheckId, u64)>,
     /// Whether reports use any snapshot without waiting for it to be safe.
     pub(super) trusts: bool,
     pub(super) reports: usize,
@@ -176,12 +176,12 @@ impl World {
         let Some((id, snapshot)) = self.waiting.take() else {
             if self.begun < TXNS_MAX {
                 self.begun += 1;
-                self.waiting = Some((self.ssi.defer(Lsn(self.durable)), self.durable));
+                self.waiting = Some((self.ssi.start_safety_check(Lsn(self.durable)), self.durable));
             }
             return;
         };
         match self.ssi.safety(id) {
-            Safety::Open if !self.trusts => return self.waiting = Some((id, snapshot)),
+            Safety::Undecided if !self.trusts => return self.waiting = Some((id, snapshot)),
             Safety::Unsafe { until } if !self.trusts => {
                 assert!(until > Lsn(snapshot), "what spoils a snapshot is not in it");
                 self.spoiled += 1;
@@ -197,10 +197,10 @@ impl World {
                 self.reports += 1;
             }
         }
-        self.ssi.judge_no_more(id);
+        self.ssi.end_safety_check(id);
     }
 
-    fn read(&mut self, me: usize, keys: std::ops::RangeInclusive<Key>) -> Result<(), Refused> {
+    fn read(&mut self, me: usize, keys: std::ops::RangeInclusive<Key>) -> Result<(), SerializationFailure> {
         let Some(txn) = self.txns.get_mut(&me) else { return Ok(()) };
         if let Some(sxact) = txn.sxact {
             use std::ops::Bound::Included;
@@ -220,13 +220,13 @@ impl World {
         }
         for by in missed {
             if let Some(sxact) = txn.sxact {
-                self.ssi.missed(sxact, id_of(by))?;
+                self.ssi.skipped_version(sxact, id_of(by))?;
             }
         }
         Ok(())
     }
 
-    fn write(&mut self, me: usize, key: Key) -> Result<(), Refused> {
+    fn write(&mut self, me: usize, key: Key) -> Result<(), SerializationFailure> {
         if self.txns.get(&me).is_none_or(|txn| txn.read_only) {
             return Ok(());
         }
@@ -251,7 +251,7 @@ impl World {
         self.ssi.wrote(sxact, RELATION, &KeyRange::key(&[key]))
     }
 
-    fn prepare(&mut self, me: usize) -> Result<(), Refused> {
+    fn prepare(&mut self, me: usize) -> Result<(), SerializationFailure> {
         let result = self.txns[&me].sxact.map_or(Ok(()), |sxact| self.ssi.prepare(sxact));
         if (result.is_ok() || !self.obeys)
             && let Some(txn) = self.txns.get_mut(&me)

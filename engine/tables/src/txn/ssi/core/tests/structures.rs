@@ -95,24 +95,24 @@ fn report_beside(end: Step) -> (Safety, Safety, Safety) {
     for step in [(0, RW), (0, Read(1)), (0, Read(2)), (1, RW), (1, Write(2)), (1, Commit), (1, Durable)] {
         world.step(step.0, step.1);
     }
-    let first = world.ssi.defer(Lsn(10));
+    let first = world.ssi.start_safety_check(Lsn(10));
     let before = world.ssi.safety(first);
     world.step(0, Write(1));
     world.step(0, end);
     let after = world.ssi.safety(first);
-    world.ssi.judge_no_more(first);
+    world.ssi.end_safety_check(first);
     world.step(9, Durable);
-    let second = world.ssi.defer(Lsn(20));
+    let second = world.ssi.start_safety_check(Lsn(20));
     let next = world.ssi.safety(second);
-    world.ssi.judge_no_more(second);
+    world.ssi.end_safety_check(second);
     (before, after, next)
 }
 
 #[test]
 fn a_snapshot_is_safe_unless_somebody_it_misses_has_missed_somebody_it_sees() {
     let spoiled = Safety::Unsafe { until: Lsn(20) };
-    assert_eq!(report_beside(Commit), (Safety::Open, spoiled, Safety::Safe));
-    assert_eq!(report_beside(Rollback), (Safety::Open, Safety::Safe, Safety::Safe));
+    assert_eq!(report_beside(Commit), (Safety::Undecided, spoiled, Safety::Safe));
+    assert_eq!(report_beside(Rollback), (Safety::Undecided, Safety::Safe, Safety::Safe));
 }
 
 #[test]
@@ -126,12 +126,12 @@ fn a_commit_that_is_not_durable_yet_is_missed_and_judged_at_once() {
     // A third transaction conflicts with neither.
     world.step(2, RW);
     world.step(2, Write(3));
-    let judged = world.ssi.defer(Lsn(10));
+    let judged = world.ssi.start_safety_check(Lsn(10));
     assert_eq!(world.ssi.safety(judged), Safety::Unsafe { until: Lsn(20) });
-    world.ssi.judge_no_more(judged);
+    world.ssi.end_safety_check(judged);
     world.step(9, Durable);
-    let judged = world.ssi.defer(Lsn(20));
-    assert_eq!(world.ssi.safety(judged), Safety::Open);
+    let judged = world.ssi.start_safety_check(Lsn(20));
+    assert_eq!(world.ssi.safety(judged), Safety::Undecided);
     world.step(2, Commit);
     assert_eq!(world.ssi.safety(judged), Safety::Safe);
 }
