@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use sextant_meta::MetaClient;
-use sextant_node::inside::{self, Mode};
+use sextant_node::cluster_transport;
+use sextant_node::cluster_transport::Mode;
 use sextant_node::pem::TlsError;
 
 use crate::address::{Address, LookupError};
@@ -129,7 +130,7 @@ impl Target {
     pub(crate) fn certificate(&self) -> Result<(), TargetError> {
         let given = || std::env::var_os("SEXTANT_TLS_DIR").filter(|dir| !dir.is_empty()).map(PathBuf::from);
         match self.tls_dir.clone().or_else(given) {
-            Some(dir) => Ok(inside::start(&dir, Mode::Require)?),
+            Some(dir) => Ok(cluster_transport::start(&dir, Mode::Require)?),
             None => Ok(()),
         }
     }
@@ -143,7 +144,7 @@ impl Target {
         match ClusterFile::read(&self.data)? {
             Some(file) => {
                 if let Some(dir) = &file.tls_dir {
-                    inside::start(dir, Mode::Require)?;
+                    cluster_transport::start(dir, Mode::Require)?;
                 }
                 Ok(file.meta())
             }

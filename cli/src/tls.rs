@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde::Deserialize;
-use sextant_node::config;
-use sextant_node::inside::{self, Mode};
+use sextant_node::cluster_transport::Mode;
+use sextant_node::{cluster_transport, config};
 
 use crate::roles::RoleError;
 
@@ -30,7 +30,7 @@ impl Tls {
         let file: Tls = file.map_or_else(|| Ok(Tls::default()), config::load)?;
         let mode = self.tls_mode.or(file.tls_mode);
         match self.tls_dir.as_ref().or(file.tls_dir.as_ref()) {
-            Some(dir) => Ok(inside::start(dir, mode.unwrap_or_default())?),
+            Some(dir) => Ok(cluster_transport::start(dir, mode.unwrap_or_default())?),
             None if mode.is_some() => Err(RoleError::Wrong(
                 "tls_mode means nothing without a certificate: set tls_dir, too".to_owned(),
             )),

@@ -11,8 +11,8 @@ use sextant_values::password::Verifier;
 use sextant_volume::Candidacy;
 
 use crate::audit::classes::Classes;
-use crate::door;
-use crate::door::rules::Network;
+use crate::auth;
+use crate::auth::rules::Network;
 use crate::server::Limits;
 
 /// The settings of `sextant engine`.
@@ -282,15 +282,15 @@ impl EngineConfig {
 
     /// Returns the paths of the authentication rules and the TLS files.
     #[must_use]
-    pub fn door_files(&self) -> door::Files {
+    pub fn door_files(&self) -> auth::Files {
         let pair = self.ssl_cert_file.clone().zip(self.ssl_key_file.clone());
-        let tls = pair.map(|(certificate, key)| door::tls::Files {
+        let tls = pair.map(|(certificate, key)| auth::tls::Files {
             certificate,
             key,
             authorities: self.ssl_ca_file.clone(),
             revoked: self.ssl_crl_file.clone(),
         });
-        door::Files { rules: self.hba_file.clone(), tls }
+        auth::Files { rules: self.hba_file.clone(), tls }
     }
 
     /// Validates the settings beyond what their types enforce.

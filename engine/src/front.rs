@@ -5,7 +5,8 @@
 
 use std::future::Future;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -19,20 +20,19 @@ use sextant_values::SqlError;
 use sextant_volume::{LogStore, VolumeError};
 use tokio::net::TcpListener;
 
+use crate::auth::Authenticator;
 use crate::capacity::Capacity;
 use crate::config::EngineConfig;
 use crate::copying::copy_origin;
-use crate::door::Authenticator;
-use crate::metrics;
-use crate::pasts::TimeTravel;
+use crate::prewarm::Prewarmer;
 use crate::region::RegionStatus;
 use crate::replica::ReplicationSource;
-use crate::rest;
 use crate::run::EngineError;
 use crate::server::Server;
 use crate::server::activity::SessionActivity;
 use crate::session::End;
-use crate::warmth::{self, Prewarmer};
+use crate::time_travel::TimeTravel;
+use crate::{auto_pause, metrics, prewarm};
 
 /// How long open transactions may continue during a switchover.
 const HAND_OVER: Duration = Duration::from_secs(1);
@@ -373,11 +373,11 @@ pub(crate) async fn serve_with_pool(
     // The port stays open until the sessions have ended, so that new clients get an error message.
     let ended = tokio::select! {
         () = Arc::clone(&server).accept_from(&mut port) => Ended::Asked,
-        () = warmth::run_prewarmer(warmth.as_ref()) => Ended::Asked,
+        () = prewarm::run_prewarmer(warmth.as_ref()) => Ended::Asked,
         () = server.measure() => Ended::Asked,
         () = probe.capacity().run_autoscaler(&sized, &server, source.as_deref()) => Ended::Asked,
         () = copy_origin(copied, &copies) => Ended::Asked,
-        () = rest::wait_until_idle(config, &server, is_needed) => Ended::Rests,
+        () = auto_pause::wait_until_idle(config, &server, is_needed) => Ended::Rests,
         () = shutdown => Ended::Asked,
         () = store.asked_to_hand_over() => Ended::HandsOver,
         error = store.lost() => Ended::Lost(error),

@@ -37,9 +37,9 @@ pub(crate) fn register() {
     LazyLock::force(&REPLICA_LAG);
     LazyLock::force(&REGION_LAG);
     crate::capacity::register_metrics();
-    crate::door::register_metrics();
-    crate::rest::register_metrics();
+    crate::auth::register_metrics();
+    crate::auto_pause::register_metrics();
     crate::server::register_metrics();
     crate::session::register_metrics();
-    crate::warmth::register_metrics();
+    crate::prewarm::register_metrics();
 }

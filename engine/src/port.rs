@@ -7,12 +7,13 @@ use std::task::{Context, Poll};
 use std::time::Instant;
 
 use parking_lot::Mutex;
-use sextant_node::net::{self, Acceptor};
+use sextant_node::net;
+use sextant_node::net::Acceptor;
 use tokio::io::ReadBuf;
 use tokio::net::{TcpListener, TcpStream};
 
+use crate::auto_pause;
 use crate::config::EngineConfig;
-use crate::rest;
 
 /// The maximum number of connections that have sent nothing yet while the engine is paused. The oldest is dropped first.
 const SILENT_MAX: usize = 64;
@@ -68,7 +69,7 @@ impl Port {
             *self.state.lock() = State::Served(listener.try_clone()?);
         }
         if let Some(woken) = self.woken.lock().take() {
-            rest::record_resume(woken);
+            auto_pause::record_resume(woken);
         }
         Ok(Acceptor::new(TcpListener::from_std(listener)?).behind(came))
     }

@@ -13,13 +13,13 @@ use sextant_values::SqlError;
 use sextant_volume::{Candidacy, LogStore, OpenOptions, Opened, Volume, VolumeError};
 
 use crate::audit::Trail;
+use crate::auth::Authenticator;
 use crate::capacity::Capacity;
 use crate::config::EngineConfig;
-use crate::door::Authenticator;
-use crate::front::{self, Describe, Probe};
+use crate::front::{Describe, Probe};
 use crate::port::Port;
 use crate::replica::{Replay, Replica};
-use crate::{http, metrics, region, rest};
+use crate::{auto_pause, front, http, metrics, region};
 
 /// How long one attempt to open the volume waits for the lease, the storage nodes and the metadata service. The engine then logs
 /// what is missing and tries again.
@@ -128,7 +128,7 @@ async fn serve(
             Next::Follows => tracing::info!("the volume was handed over; this engine is a replica now"),
             Next::Rests(wrote) => {
                 tokio::select! {
-                    woken = rest::pause_until_client((&config, meta), &probe, &port, wrote) => woken?,
+                    woken = auto_pause::pause_until_client((&config, meta), &probe, &port, wrote) => woken?,
                     () = &mut *stop => return Ok(()),
                 }
             }

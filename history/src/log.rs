@@ -153,6 +153,10 @@ impl GroupHistory<'_> {
     }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `ArchivedRecord`")]
+pub use self::ArchivedRecord as Logged;
+
 #[cfg(test)]
 mod tests {
     use sextant_redo::{NodeId, Segments, Truncations};

@@ -10,13 +10,13 @@
 
 mod audit;
 mod branches;
+mod disk_usage;
 mod growth;
-mod leaving;
 mod members;
+mod node_admin;
 mod pool;
 mod promotion;
 mod regions;
-mod room;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -24,6 +24,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use pool::{Attempt, Pool, Registered, TimedOutAttempts};
 use sextant_node::BoxFuture;
 use sextant_redo::{
     AzId, ClusterId, Feature, Geometry, Level, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId,
@@ -33,7 +34,6 @@ use tokio::time::Instant;
 use crate::api::{Hello, Reply, Request, StateCopy};
 use crate::process::process_id;
 use crate::{ClusterView, Event, Grant, MetaError, Renewal, Result, VolumeInfo};
-use pool::{Attempt, Pool, Registered, TimedOutAttempts};
 
 /// How long a call is retried before it fails with [`MetaError::Unavailable`]. This is long enough for several leader elections.
 pub const CALL_DEADLINE: Duration = Duration::from_secs(10);

@@ -139,7 +139,7 @@ pub(crate) fn current_facts(state: &MetaState, hearing: &LeaderObservations) -> 
             None => state.history.facts.get(&subject).cloned(),
         };
         facts.extend(replicas.map(|names| (subject, names)));
-        // Carry over the recorded facts about protection groups; `of_volume` overwrites those that have changed.
+        // Carry over the recorded facts about protection groups; `volume_facts` overwrites those that have changed.
         let of_this = format!(" of volume \"{}\"", volume.name);
         let recorded = state.history.facts.range::<str, _>((Bound::Included(GROUP), Bound::Unbounded));
         let recorded = recorded.take_while(|(subject, _)| subject.starts_with(GROUP));

@@ -13,10 +13,10 @@
 //! | `presence` | which processes are alive, and their feature levels: a pure core over monotonic time |
 //! | [`mod@replacement`] | automatic replacement of unresponsive storage nodes: a pure decision |
 //! | `facts` | text descriptions of the cluster's state, from which the event history is built |
-//! | `regroup` | the steps of a Raft membership change: a pure decision |
+//! | `reconfiguration` | the steps of a Raft membership change: a pure decision |
 //! | [`mod@room`] | ranking storage nodes for the placement of new segments: a pure decision |
 //! | [`mod@region`] | a volume's cross-region replication state |
-//! | `rivals` | detecting two live processes with one node id: a pure decision |
+//! | `duplicate_node` | detecting two live processes with one node id: a pure decision |
 //! | `raft` | the only module that uses openraft: log store, snapshots, network |
 //! | `server` | the TCP server for clients and peers, and the startup checks |
 //! | [`mod@api`] | the wire protocol |
@@ -34,6 +34,7 @@ pub mod api;
 pub mod client;
 mod config;
 mod console;
+mod duplicate_node;
 mod error;
 mod facts;
 pub mod lease;
@@ -44,10 +45,9 @@ mod presence;
 mod process;
 pub mod promotion;
 mod raft;
+mod reconfiguration;
 pub mod region;
-mod regroup;
 pub mod replacement;
-mod rivals;
 pub mod room;
 mod server;
 pub mod state;
@@ -64,3 +64,7 @@ pub use types::{
     Candidate, CandidateReply, ClusterView, Engines, Grant, Member, MemberChange, MembersPlan, MetaMember,
     NodeInfo, PgInfo, Renewal, Replacement, Standby, Switchover, VolumeInfo, WriterInfo,
 };
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CandidateReply`")]
+pub use self::CandidateReply as Attended;

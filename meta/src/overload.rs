@@ -5,9 +5,9 @@
 //!
 //! | evidence | effect |
 //! | --- | --- |
-//! | this process's own timers fire late ([`Scheduling`]) | elections and failovers wait longer |
-//! | a storage node sees the writer's durable point rise ([`WriterRecord::commits`]) | the writer keeps the volume without a renewal |
-//! | a renewal came late, or after the lease had expired ([`WriterRecord::renews`]) | the next failover waits longer |
+//! | this process's own timers fire late ([`SchedulingDelay`]) | elections and failovers wait longer |
+//! | a storage node sees the writer's durable point rise ([`WriterRecord::record_commit_report`]) | the writer keeps the volume without a renewal |
+//! | a renewal came late, or after the lease had expired ([`WriterRecord::record_renewal`]) | the next failover waits longer |
 //!
 //! Safety does not depend on any of this, and no delay exceeds [`DELAY_MAX`].
 

@@ -1,7 +1,7 @@
 //! Tracks which processes are alive, and the feature level of each: storage nodes by their heartbeats, engines by their requests.
 //! A pure core, held in the leader's memory only, so a new leader starts from scratch.
 //!
-//! Raising the cluster's feature level ([`Presence::decide`]) is irreversible. Invariants:
+//! Raising the cluster's feature level ([`Presence::approve_level`]) is irreversible. Invariants:
 //! - An unresponsive process is assumed to support no new features.
 //! - A joining process is recorded before it is admitted, so a concurrent level change either takes it into account or excludes
 //!   it.
@@ -14,9 +14,9 @@ use std::time::Duration;
 
 use sextant_redo::{Level, NodeId, VolumeEpoch, VolumeId};
 
+use crate::duplicate_node::DuplicateNodes;
 use crate::lease::Moment;
 use crate::replacement::NodeLiveness;
-use crate::rivals::DuplicateNodes;
 use crate::room::DiskUsage;
 use crate::state::{MetaState, NodeRecord};
 use crate::{MetaError, Result, Standby};

@@ -445,3 +445,11 @@ impl Promotions {
 
 #[cfg(test)]
 mod tests;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `EndedLease`")]
+pub use self::EndedLease as Free;
+#[deprecated(since = "0.3.0", note = "renamed to `PromotionDecision`")]
+pub use self::PromotionDecision as Turn;
+#[deprecated(since = "0.3.0", note = "renamed to `SwitchoverRequest`")]
+pub use self::SwitchoverRequest as Wish;

@@ -14,7 +14,7 @@
 //! 4. *Ids must not be reused.* Ids are log indexes ([`crate::state`]). A member id is bound to its folder's uuid before the
 //!    member may vote, and stays on record after the member has left.
 //! 5. *Membership changes must not overlap or stay half-done.* Only the leader's background task changes the members, one step at
-//!    a time, towards the membership in the log ([`crate::regroup`]). A joint configuration left by a dead leader is finished
+//!    a time, towards the membership in the log ([`crate::reconfiguration`]). A joint configuration left by a dead leader is finished
 //!    first.
 //! 6. *Snapshots are built while `apply` runs.* The builder owns a copy of the state. The snapshot is one atomic redb transaction,
 //!    and the log is purged only after it, through the same queue. A snapshot is discarded if a newer one was installed while it

@@ -91,3 +91,7 @@ pub enum RegionChange {
         rpo_ms: Option<u64>,
     },
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FormerUpstream`")]
+pub use self::FormerUpstream as Left;

@@ -125,6 +125,10 @@ fn revert((volume, pg): (VolumeId, PgId), group: &PgRecord, replacement: &Replac
     Command::RevertReplacement { volume, pg, membership: group.membership, old, new }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `NodeLiveness`")]
+pub use self::NodeLiveness as Heard;
+
 #[cfg(test)]
 mod tests {
     use sextant_redo::{AzId, ClusterId, Geometry, Segments};

@@ -170,6 +170,12 @@ pub(crate) fn best_successor(
     able.next().unwrap_or_else(|| alive().map(|place| place.node).collect())
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `DiskUsage`")]
+pub use self::DiskUsage as Room;
+#[deprecated(since = "0.3.0", note = "renamed to `PlacementCandidate`")]
+pub use self::PlacementCandidate as Place;
+
 #[cfg(test)]
 mod tests {
     use sextant_redo::{ClusterId, Geometry, Segments};

@@ -8,9 +8,10 @@
 //! - A data folder stays bound to its cluster and its member id.
 //! - A failed disk write ends the process.
 
-mod attend;
+mod address_check;
 mod audit;
 mod branches;
+mod candidates;
 mod connection;
 mod duties;
 mod engines;
@@ -21,10 +22,9 @@ mod maintenance;
 mod members;
 mod nodes;
 mod observe;
-mod place;
+mod placement;
 mod regions;
 mod requests;
-mod room;
 mod startup;
 #[cfg(test)]
 mod tests;
@@ -36,10 +36,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Instant;
 
-use sextant_node::disk_space;
-use sextant_node::http::{self, Health};
+use sextant_node::http::Health;
 use sextant_node::identity::DataDir;
-use sextant_node::{BoxFuture, inside, live, net, shutdown};
+use sextant_node::{BoxFuture, cluster_transport, disk_space, http, live, net, shutdown};
 use sextant_redo::{Level, NodeId};
 use tokio::sync::Notify;
 
@@ -81,7 +80,7 @@ async fn serve(
     stop: BoxFuture<'static, ()>,
 ) -> Result<()> {
     let listener = net::bind(config.listen, "metadata").await.map_err(MetaError::fatal)?;
-    inside::warn_if_open(config.listen);
+    cluster_transport::warn_if_open(config.listen);
     disk_space::watch("data", dir.path());
     let member = Arc::new(Member::new(config, store, dir.identity().uuid.clone()));
     // Use a weak reference, so that the HTTP task does not keep the file open after this member has stopped.

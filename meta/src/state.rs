@@ -18,10 +18,10 @@
 mod audit;
 mod branches;
 mod command;
+mod decommission;
 mod dropped_copies;
 mod encryption;
 mod history;
-mod leaving;
 mod maintenance;
 mod membership;
 mod nodes;
@@ -34,25 +34,24 @@ mod volumes;
 mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
-
-use serde::{Deserialize, Serialize};
-use sextant_redo::{
-    AzId, ClusterId, Geometry, GeometryEpoch, Level, MembershipEpoch, NodeId, PgId, SegmentKind, Segments,
-    VolumeEpoch, VolumeId,
-};
 use std::net::SocketAddr;
 
 pub use audit::{Audit, AuditClass, AuditRecord};
 pub use branches::Exchange;
 pub(crate) use branches::VolumeAtEpoch;
 pub use command::{Command, Outcome};
+pub use decommission::DecommissionedNodes;
 pub use encryption::Encryption;
 pub use history::{Change, Event, History};
-pub use leaving::DecommissionedNodes;
 pub use membership::REPLACEMENTS_MAX;
 pub(crate) use nodes::removed_member_message;
 pub use placement::{AZS, COPIES_PER_AZ};
 pub use roster::Roster;
+use serde::{Deserialize, Serialize};
+use sextant_redo::{
+    AzId, ClusterId, Geometry, GeometryEpoch, Level, MembershipEpoch, NodeId, PgId, SegmentKind, Segments,
+    VolumeEpoch, VolumeId,
+};
 
 use crate::region::Region;
 use crate::{MetaError, Origin, Replacement, Result, VolumeInfo, WriterInfo};
@@ -337,3 +336,7 @@ fn no_group(pg: PgId) -> MetaError {
 fn pg_index(pg: PgId) -> usize {
     usize::try_from(pg.0).unwrap_or(usize::MAX)
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `DecommissionedNodes`")]
+pub use self::DecommissionedNodes as Leaving;

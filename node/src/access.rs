@@ -8,8 +8,8 @@ use std::net::IpAddr;
 
 use axum::http::{HeaderMap, StatusCode, header};
 
+use crate::cluster_transport;
 use crate::http::Caller;
-use crate::inside;
 
 /// A process's HTTP access policy.
 #[derive(Debug, Clone, Default)]
@@ -38,7 +38,7 @@ impl Access {
     /// # Errors
     /// Those of [`Access::check`], and 403 if certificates are required and the caller has none.
     pub fn check_process(&self, caller: Caller, headers: &HeaderMap) -> Result<(), Refusal> {
-        if inside::is_required() && !caller.is_member {
+        if cluster_transport::is_required() && !caller.is_member {
             return Err((
                 StatusCode::FORBIDDEN,
                 "this is for processes with a certificate of the cluster (tls_dir)",

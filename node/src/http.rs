@@ -17,7 +17,7 @@ use tokio::net::TcpListener;
 
 pub use crate::http_port::Caller;
 use crate::http_port::HttpPort;
-use crate::{inside, net, settings};
+use crate::{cluster_transport, net, settings};
 
 /// The response of `/health`.
 #[derive(Debug, Clone)]
@@ -52,7 +52,7 @@ pub async fn serve_with(
 }
 
 fn start(listen: SocketAddr, listener: TcpListener, probe: Probe, routes: Router) {
-    inside::register_metric();
+    cluster_transport::register_metric();
     let router = Router::new().route("/metrics", get(metrics)).route("/health", get(report));
     let router =
         router.with_state(probe).route("/config", get(settings::answer).post(settings::set)).merge(routes);

@@ -8,7 +8,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use crate::inside;
+use crate::cluster_transport;
 
 /// The maximum size of a response, in bytes. A writer's `/health` takes about 8 MB at 13,000 protection groups.
 const ANSWER_BYTES_MAX: u64 = 64 << 20;
@@ -30,7 +30,7 @@ pub async fn private(
     token: Option<&str>,
     patience: Duration,
 ) -> Result<serde_json::Value, String> {
-    parse(&body(inside::connect(address), address, path, token, patience).await?)
+    parse(&body(cluster_transport::connect(address), address, path, token, patience).await?)
 }
 
 /// Posts JSON to a protected endpoint and returns the response.
@@ -46,7 +46,7 @@ pub async fn send(
         "POST {path} HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: {}\r\n",
         json.len()
     );
-    parse(&exchange(inside::connect(address), address, (&head, &json), token, patience).await?)
+    parse(&exchange(cluster_transport::connect(address), address, (&head, &json), token, patience).await?)
 }
 
 fn parse(body: &str) -> Result<serde_json::Value, String> {

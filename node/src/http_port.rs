@@ -11,7 +11,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
 
-use crate::inside::{self, Stream};
+use crate::cluster_transport;
+use crate::cluster_transport::Stream;
 
 /// The maximum number of connections waiting for their first byte. Beyond it the oldest is dropped, since real clients send
 /// promptly.
@@ -48,7 +49,7 @@ async fn accept(mut listener: TcpListener, found: mpsc::Sender<(Stream, Caller)>
     while !found.is_closed() {
         // This call waits and retries if the process is out of file descriptors.
         let (stream, addr) = Listener::accept(&mut listener).await;
-        if !inside::is_on() {
+        if !cluster_transport::is_on() {
             let _ = found.send((Stream::Plain(stream), Caller { addr, is_member: false })).await;
             continue;
         }
@@ -62,7 +63,7 @@ async fn accept(mut listener: TcpListener, found: mpsc::Sender<(Stream, Caller)>
 }
 
 async fn learn(stream: TcpStream, addr: SocketAddr, found: mpsc::Sender<(Stream, Caller)>) {
-    match inside::accept_public(stream).await {
+    match cluster_transport::accept_public(stream).await {
         Ok(stream) => {
             let is_member = stream.is_certified();
             // An error only means that the server has stopped.

@@ -14,6 +14,7 @@ use std::pin::Pin;
 
 pub mod access;
 pub mod build_info;
+pub mod cluster_transport;
 pub mod config;
 pub mod disk_space;
 pub mod encryption;
@@ -22,7 +23,6 @@ pub mod http;
 pub mod http_get;
 mod http_port;
 pub mod identity;
-pub mod inside;
 pub mod live;
 pub mod logging;
 pub mod names;
@@ -44,3 +44,7 @@ pub mod usage;
 /// polls it, along with everything that it awaits. Without boxing at crate boundaries, all async code would be compiled in the
 /// binary's crate and again in each test.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `cluster_transport`")]
+pub use self::cluster_transport as inside;

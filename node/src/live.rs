@@ -74,6 +74,10 @@ fn live() -> MutexGuard<'static, BTreeMap<&'static str, Live>> {
     LIVE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `SettingChange`")]
+pub use self::SettingChange as Wish;
+
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;

@@ -7,3 +7,9 @@ pub const ROUTER_KEY_PARAMETER: &str = "sextant.router_key";
 pub const LOGIN_KEY_PARAMETER: &str = "sextant.login";
 /// The HPKE info string, which prevents other ciphertexts from being accepted as a client key.
 pub const PURPOSE: &[u8] = b"sextant client key";
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `LOGIN_KEY_PARAMETER`")]
+pub use self::LOGIN_KEY_PARAMETER as TELLS;
+#[deprecated(since = "0.3.0", note = "renamed to `ROUTER_KEY_PARAMETER`")]
+pub use self::ROUTER_KEY_PARAMETER as ASKS;

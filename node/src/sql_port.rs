@@ -24,6 +24,10 @@ pub async fn probe(address: impl ToSocketAddrs, within: Duration) -> Result<(), 
     Ok(())
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `probe`")]
+pub use self::probe as ask;
+
 #[cfg(test)]
 mod tests {
     use tokio::net::TcpListener;

@@ -49,6 +49,10 @@ pub fn next() {
     let _ = CURRENT.try_with(|current| current.set(None));
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `with_statement_ids`")]
+pub use self::with_statement_ids as named;
+
 #[cfg(test)]
 mod tests {
     use super::*;

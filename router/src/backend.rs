@@ -12,8 +12,9 @@ use crate::conn::Conn;
 use crate::engines::{Engine, SessionSlot};
 use crate::keys::CancelTarget;
 use crate::login::{AuthResponse, Login};
-use crate::makeup::{self, ParameterKind, SessionState};
-use crate::packet::{self, HEADER, RouterError, message, put_text};
+use crate::packet::{HEADER, RouterError, message, put_text};
+use crate::session_state::{ParameterKind, SessionState};
+use crate::{packet, session_state};
 
 /// Timeout for connecting, and for each reply during startup. It is needed because a paused engine's port still accepts
 /// connections.
@@ -205,7 +206,7 @@ impl Backend {
         let (messages, mut answers) = session.restore(&fresh);
         self.conn.send(messages);
         if let Some(lsn) = after {
-            self.conn.send(makeup::await_commit(lsn));
+            self.conn.send(session_state::await_commit(lsn));
             answers += 1;
         }
         if in_failed_block {

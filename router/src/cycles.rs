@@ -13,8 +13,9 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::makeup::SessionState;
-use crate::packet::{self, HEADER, RouterError};
+use crate::packet;
+use crate::packet::{HEADER, RouterError};
+use crate::session_state::SessionState;
 
 /// Maximum bytes retained per unanswered cycle. A larger cycle cannot be resent.
 const KEPT_MAX: usize = 1 << 20;

@@ -4,7 +4,7 @@
 //! serving yet, and one measures replica lag. While the metadata group is unreachable, the last known state stays in effect.
 //!
 //! A replica that is no longer registered as a standby is about to shut down. It gets no new sessions, but running requests may
-//! finish as long as it responds. When a replica joins, the others hand it a share of their sessions ([`State::spread`]).
+//! finish as long as it responds. When a replica joins, the others hand it a share of their sessions ([`State::rebalance_readers`]).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -161,7 +161,7 @@ impl State {
     }
 }
 
-/// A guard that marks a session as waiting for an engine; see [`Engines::wait_for_one`].
+/// A guard that marks a session as waiting for an engine; see [`Engines::register_waiter`].
 pub(crate) struct EngineWaitGuard<'a>(&'a watch::Sender<usize>);
 
 impl Drop for EngineWaitGuard<'_> {

@@ -7,7 +7,7 @@
 //! | `engines` | tracks the writer, the replicas and their lag; chooses an engine for each session |
 //! | `session` | proxies a client's session and moves it between engines |
 //! | `cycles` | tracks unanswered requests and resolves them when the engine is lost (pure) |
-//! | `makeup` | tracks session state and restores it on another engine (pure) |
+//! | `session_state` | tracks session state and restores it on another engine (pure) |
 //! | `backend` | opens a session on an engine, for a new client or a moved session |
 //! | `login` | authenticates a moved session without its client |
 //! | `tunnel` | relays encrypted connections byte for byte |
@@ -24,11 +24,11 @@ mod cycles;
 mod engines;
 mod keys;
 mod login;
-mod makeup;
 mod metrics;
 mod packet;
 pub mod run;
 mod session;
+mod session_state;
 mod tunnel;
 
 pub use run::{RouterConfig, run};

@@ -15,11 +15,11 @@ use crate::conn::Conn;
 use crate::cycles::{Cycles, Disposition, EngineLoss, commit_outcome_unknown};
 use crate::engines::{Advice, Engine, State};
 use crate::keys::Key;
-use crate::login::{self, Login};
-use crate::makeup::{self, ParameterKind, SessionState};
-use crate::metrics;
-use crate::packet::{self, HEADER, InvalidMessage, RouterError};
+use crate::login::Login;
+use crate::packet::{HEADER, InvalidMessage, RouterError};
 use crate::run::{Router, RouterPort};
+use crate::session_state::{ParameterKind, SessionState};
+use crate::{login, metrics, packet, session_state};
 
 /// Client messages longer than this are forwarded in parts and cannot be resent to another engine.
 const CLIENT_PART: usize = 1 << 20;
@@ -112,7 +112,7 @@ impl Session {
     /// Serves a client that has sent `startup`, until the session ends.
     pub(crate) async fn serve(router: Arc<Router>, side: RouterPort, client: Conn, startup: &Bytes) {
         let mut first = router.proxy_header(&client, false);
-        let startup = packet::with_setting(startup, makeup::ROUTER_SETTING, "on");
+        let startup = packet::with_setting(startup, session_state::ROUTER_SETTING, "on");
         first.extend_from_slice(&packet::with_setting(
             &startup,
             login::ROUTER_KEY_PARAMETER,
@@ -318,7 +318,7 @@ impl Session {
             self.awaited = lsn;
             self.cycles.push_internal_request();
             if let Some(backend) = &mut self.backend {
-                backend.conn.send(makeup::await_commit(lsn));
+                backend.conn.send(session_state::await_commit(lsn));
             }
         }
     }

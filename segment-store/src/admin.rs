@@ -5,7 +5,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
-use sextant_node::inside::{self, ReadHalf, WriteHalf};
+use sextant_node::cluster_transport;
+use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
 use sextant_node::net::{FrameReader, NetError};
 use sextant_redo::wire::{Epochs, PeerKind, Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{ClusterId, DecodeError, Lsn, NodeId, PageId, RecordLinks, SegmentId, frame};
@@ -51,7 +52,7 @@ impl AdminClient {
         node: NodeId,
         patience: Duration,
     ) -> Result<AdminClient, AdminError> {
-        let (read, write) = inside::connect_within(addr, patience).await?.into_split();
+        let (read, write) = cluster_transport::connect_within(addr, patience).await?.into_split();
         let mut client = AdminClient { read: FrameReader::new(read), write, patience, requests: 0 };
         match client.call(&Request::Hello { cluster, node, peer: PeerKind::Admin }).await? {
             Reply::Hello { .. } => Ok(client),

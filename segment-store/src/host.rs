@@ -94,6 +94,10 @@ pub async fn timeout<F: Future>(host: &dyn Host, time: Duration, future: F) -> O
     .await
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `run_on_worker`")]
+pub use self::run_on_worker as aside;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,11 +6,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_meta::MetaClient;
-use sextant_node::disk_space;
 use sextant_node::encryption::DataKey;
-use sextant_node::http;
 use sextant_node::identity::DataDir;
-use sextant_node::{inside, net, open_files};
+use sextant_node::{cluster_transport, disk_space, http, net, open_files};
 use sextant_redo::{ClusterId, NodeId};
 use tokio::task::{LocalSet, spawn_local};
 
@@ -64,7 +62,7 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     let key = folder_key::open(config).await?;
     disk_space::watch("data", &config.data);
     let listener = net::bind(config.listen, "storage requests").await?;
-    inside::warn_if_open(config.listen);
+    cluster_transport::warn_if_open(config.listen);
     let health = status_report::starting();
     let probe = health.clone();
     http::serve(config.http, move || probe.lock().clone()).await.map_err(NodeError::Http)?;

@@ -39,7 +39,7 @@ pub(crate) enum MetaCall {
 
 /// A request about one volume, usually from its writer. An operator sends [`MetaRequest::BeginReplacement`],
 /// [`MetaRequest::RevertReplacement`] and [`MetaRequest::DropVolume`]. The writer discovers a replacement through
-/// [`Question::Named`], brings the new copy up to date and completes the change. A storage node sends [`MetaRequest::CopyGone`]. A
+/// [`MetaCall::Named`], brings the new copy up to date and completes the change. A storage node sends [`MetaRequest::CopyGone`]. A
 /// new volume inherits the geometry and segment kinds of the volume that the request addresses.
 #[derive(Debug, Clone)]
 pub(crate) enum MetaRequest {

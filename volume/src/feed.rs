@@ -17,9 +17,9 @@ use sextant_meta::PgInfo;
 use sextant_redo::{ClusterId, Lsn, VolumeEpoch, VolumeId};
 use tokio::sync::{Notify, watch};
 
-use crate::bound::LagBound;
 use crate::follow::{Durable, Members, ToReplica, Welcome};
 use crate::host::{Clock, Moment};
+use crate::lag_bound::LagBound;
 use crate::lease::Lease;
 
 /// The maximum amount of log retained for followers, in bytes.

@@ -6,7 +6,8 @@
 //! otherwise it polls in random order.
 
 use std::future::poll_fn;
-use std::io::{self, IoSlice};
+use std::io;
+use std::io::IoSlice;
 use std::net::SocketAddr;
 use std::pin::{Pin, pin};
 use std::rc::Rc;
@@ -16,7 +17,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use bytes::BytesMut;
 use rustix::time::{ClockId, clock_gettime};
-use sextant_node::inside::{self, Stream};
+use sextant_node::cluster_transport;
+use sextant_node::cluster_transport::Stream;
 
 /// A boxed future that is not `Send`.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
@@ -113,9 +115,9 @@ impl Host for TokioHost {
     }
 
     fn connect(&self, addr: SocketAddr) -> LocalFuture<'static, io::Result<Rc<dyn Connection>>> {
-        Box::pin(
-            async move { Ok(Rc::new(TcpConnection(inside::connect(addr).await?)) as Rc<dyn Connection>) },
-        )
+        Box::pin(async move {
+            Ok(Rc::new(TcpConnection(cluster_transport::connect(addr).await?)) as Rc<dyn Connection>)
+        })
     }
 }
 

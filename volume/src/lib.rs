@@ -1,9 +1,9 @@
 //! The storage driver, on which any page-based engine can run. It allocates LSNs, sends redo to the six segments of each
 //! protection group, tracks PGCL, VCL and VDL, acknowledges commits, reads pages, and opens (and thereby fences) volumes.
 
-mod bound;
 mod candidacy;
 mod commit;
+mod copied_log;
 pub mod directory;
 mod driver;
 mod error;
@@ -13,7 +13,7 @@ mod group_commit;
 mod hand_over;
 pub mod host;
 mod images;
-mod kept;
+mod lag_bound;
 mod lease;
 mod log;
 mod log_quota;

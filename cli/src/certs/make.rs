@@ -8,8 +8,8 @@ use rcgen::{
     BasicConstraints, Certificate, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose,
     IsCa, Issuer, KeyPair, KeyUsagePurpose,
 };
-use sextant_node::inside;
-use sextant_node::pem::{self, TlsError};
+use sextant_node::pem::TlsError;
+use sextant_node::{cluster_transport, pem};
 
 use super::{AUTHORITY_KEY, CertsError};
 
@@ -43,10 +43,10 @@ pub(super) fn process(
     let signing = key(&dir.join(AUTHORITY_KEY))?;
     // Only the issuer's name and key identifier matter here, so the validity period is arbitrary.
     let issuer = Issuer::new(authority_params(1, now)?, signing);
-    let authority = pem::certificates(&dir.join(inside::AUTHORITY))?;
+    let authority = pem::certificates(&dir.join(cluster_transport::AUTHORITY))?;
     let wanted = now + DAY * u32::from(days);
     let ends = authority.first().and_then(pem::ends).map_or(wanted, |ends| ends.min(wanted));
-    let names = std::iter::once(inside::NAME.to_owned()).chain(hosts).collect();
+    let names = std::iter::once(cluster_transport::NAME.to_owned()).chain(hosts).collect();
     let mut params = params(name, names, now, ends)?;
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     params.extended_key_usages =

@@ -6,24 +6,23 @@
 //! Invariants: keys are readable only by their owner. Nothing is overwritten without `--renew`, and never by a certificate that
 //! peers would reject.
 
-use std::fmt::{self, Display, Formatter};
+use std::fmt::{Display, Formatter};
 use std::fs::DirBuilder;
-use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
+use std::{fmt, io};
 
 use clap::{Args, Subcommand};
+pub(crate) use make::day;
 use serde::Serialize;
-use sextant_node::inside;
-use sextant_node::pem::{self, TlsError};
+use sextant_node::pem::TlsError;
+use sextant_node::{cluster_transport, pem};
 
 use crate::private_file;
 use crate::target::Output;
 
 mod make;
-
-pub(crate) use make::day;
 
 /// Default folder for certificates.
 const DEFAULT_DIR: &str = "./sextant-certs";
@@ -137,12 +136,18 @@ pub(crate) fn run(verb: Verb) -> Result<(), Box<dyn std::error::Error>> {
                 "Keep {AUTHORITY_KEY} secret. Next: `sextant certs issue --dir {} --name HOST`",
                 dir.display()
             );
-            Ok(output.print(&Made { dir, files: vec![inside::AUTHORITY, AUTHORITY_KEY], ends, next })?)
+            Ok(output.print(&Made {
+                dir,
+                files: vec![cluster_transport::AUTHORITY, AUTHORITY_KEY],
+                ends,
+                next,
+            })?)
         }
         Verb::Issue(Issue { dir, name, host, days, renew, output }) => {
             let (dir, ends) = issue(&dir, &name, host, days, renew, now)?;
             let next = "Copy the folder to where the process runs, and name it there: tls_dir".to_owned();
-            let files = vec![inside::AUTHORITY, inside::CERTIFICATE, inside::KEY];
+            let files =
+                vec![cluster_transport::AUTHORITY, cluster_transport::CERTIFICATE, cluster_transport::KEY];
             Ok(output.print(&Made { dir, files, ends, next })?)
         }
     }
@@ -156,14 +161,14 @@ pub(crate) fn ensure_local_certificate(dir: &Path) -> Result<PathBuf, CertsError
         let ends = pem::certificates(&path).ok().and_then(|found| pem::ends(found.first()?));
         ends.is_some_and(|ends| ends > now + RENEW_BEFORE)
     };
-    let authority = dir.join(inside::AUTHORITY);
+    let authority = dir.join(cluster_transport::AUTHORITY);
     let is_renewed = !lasts(authority.clone());
     if is_renewed {
         init(dir, AUTHORITY_DAYS, authority.exists(), now)?;
     }
     let made = dir.join(NAME);
-    let certificate = made.join(inside::CERTIFICATE);
-    if is_renewed || !lasts(certificate.clone()) || inside::check(&made).is_err() {
+    let certificate = made.join(cluster_transport::CERTIFICATE);
+    if is_renewed || !lasts(certificate.clone()) || cluster_transport::check(&made).is_err() {
         let hosts = vec!["localhost".to_owned(), "127.0.0.1".to_owned()];
         issue(dir, NAME, hosts, DAYS, certificate.exists(), now)?;
     }
@@ -172,7 +177,7 @@ pub(crate) fn ensure_local_certificate(dir: &Path) -> Result<PathBuf, CertsError
 
 /// Creates or renews the CA and returns its expiry date.
 fn init(dir: &Path, days: u16, renew: bool, now: SystemTime) -> Result<String, CertsError> {
-    let (certificate, key) = (dir.join(inside::AUTHORITY), dir.join(AUTHORITY_KEY));
+    let (certificate, key) = (dir.join(cluster_transport::AUTHORITY), dir.join(AUTHORITY_KEY));
     may_write(&certificate, renew)?;
     may_write(&key, renew)?;
     let pair = match renew {
@@ -201,7 +206,7 @@ fn issue(
     if name.is_empty() || name.starts_with('.') || !name.chars().all(is_plain) {
         return Err(CertsError::Name { name: name.to_owned() });
     }
-    let authority = dir.join(inside::AUTHORITY);
+    let authority = dir.join(cluster_transport::AUTHORITY);
     if !authority.exists() {
         return Err(CertsError::NoAuthority { dir: dir.to_owned() });
     }
@@ -209,23 +214,23 @@ fn issue(
         return Err(CertsError::Ended { on: make::last_day(&authority)?, path: authority });
     }
     let made = dir.join(name);
-    let certificate = made.join(inside::CERTIFICATE);
+    let certificate = made.join(cluster_transport::CERTIFICATE);
     may_write(&certificate, renew)?;
     if renew && hosts.is_empty() {
         let before = pem::certificates(&certificate)?;
         hosts = before.first().map(pem::hosts).unwrap_or_default();
     }
-    hosts.retain(|host| host != inside::NAME);
+    hosts.retain(|host| host != cluster_transport::NAME);
     let (issued, key) = make::process(dir, name, hosts, days, now)?;
     // Validate the new files first, then rename them into place, so that no process reads a partial file.
     let new = dir.join(format!(".{name}.new"));
     make_dir(&new)?;
-    write(&new.join(inside::AUTHORITY), &String::from_utf8_lossy(&pem::read(&authority)?))?;
-    write(&new.join(inside::KEY), &key.serialize_pem())?;
-    write(&new.join(inside::CERTIFICATE), &issued.pem())?;
-    inside::check(&new)?;
+    write(&new.join(cluster_transport::AUTHORITY), &String::from_utf8_lossy(&pem::read(&authority)?))?;
+    write(&new.join(cluster_transport::KEY), &key.serialize_pem())?;
+    write(&new.join(cluster_transport::CERTIFICATE), &issued.pem())?;
+    cluster_transport::check(&new)?;
     make_dir(&made)?;
-    for file in [inside::AUTHORITY, inside::KEY, inside::CERTIFICATE] {
+    for file in [cluster_transport::AUTHORITY, cluster_transport::KEY, cluster_transport::CERTIFICATE] {
         let path = made.join(file);
         std::fs::rename(new.join(file), &path).map_err(|source| CertsError::Write { path, source })?;
     }
@@ -267,21 +272,22 @@ mod tests {
         let (made, _) =
             issue(dir, "a", vec!["db1".to_owned(), "10.0.0.1".to_owned()], 5, false, now).expect("issued");
         let read = |name: &str| std::fs::read(made.join(name)).expect("there");
-        let before = [read(inside::CERTIFICATE), read(inside::KEY)];
+        let before = [read(cluster_transport::CERTIFICATE), read(cluster_transport::KEY)];
         assert!(matches!(init(dir, 10, false, now), Err(CertsError::Exists { .. })));
         assert!(matches!(issue(dir, "a", Vec::new(), 5, false, now), Err(CertsError::Exists { .. })));
         assert!(matches!(issue(dir, "b", Vec::new(), 5, true, now), Err(CertsError::Nothing { .. })));
         assert!(matches!(issue(dir, "../a", Vec::new(), 5, false, now), Err(CertsError::Name { .. })));
-        assert_eq!([read(inside::CERTIFICATE), read(inside::KEY)], before);
-        for path in [dir.join(AUTHORITY_KEY), made.join(inside::KEY)] {
+        assert_eq!([read(cluster_transport::CERTIFICATE), read(cluster_transport::KEY)], before);
+        for path in [dir.join(AUTHORITY_KEY), made.join(cluster_transport::KEY)] {
             let mode = std::fs::metadata(path).expect("there").permissions().mode();
             assert_eq!(mode & 0o777, 0o600);
         }
 
         issue(dir, "a", Vec::new(), 8, true, now).expect("renewed");
-        assert_ne!(read(inside::CERTIFICATE), before[0]);
-        let certificate = pem::certificates(&made.join(inside::CERTIFICATE)).expect("one").remove(0);
-        assert_eq!(pem::hosts(&certificate), [inside::NAME, "db1", "10.0.0.1"], "its hosts stay");
+        assert_ne!(read(cluster_transport::CERTIFICATE), before[0]);
+        let certificate =
+            pem::certificates(&made.join(cluster_transport::CERTIFICATE)).expect("one").remove(0);
+        assert_eq!(pem::hosts(&certificate), [cluster_transport::NAME, "db1", "10.0.0.1"], "its hosts stay");
     }
 
     #[test]
@@ -295,8 +301,9 @@ mod tests {
         init(dir, 50, true, now).expect("renewed");
         let (made, _) = issue(dir, "a", Vec::new(), 5, false, now).expect("issued");
         init(dir, 100, true, now).expect("renewed again");
-        std::fs::copy(dir.join(inside::AUTHORITY), made.join(inside::AUTHORITY)).expect("copied");
-        inside::check(&made).expect("what was issued before stays good");
+        std::fs::copy(dir.join(cluster_transport::AUTHORITY), made.join(cluster_transport::AUTHORITY))
+            .expect("copied");
+        cluster_transport::check(&made).expect("what was issued before stays good");
     }
 
     #[test]
@@ -312,7 +319,7 @@ mod tests {
     fn a_machine_gets_its_certificate_once() {
         let dir = tempfile::tempdir().expect("a folder");
         let made = ensure_local_certificate(dir.path()).expect("made");
-        let read = || std::fs::read(made.join(inside::CERTIFICATE)).expect("there");
+        let read = || std::fs::read(made.join(cluster_transport::CERTIFICATE)).expect("there");
         let before = read();
         assert_eq!((ensure_local_certificate(dir.path()).expect("found"), read()), (made.clone(), before));
     }

@@ -22,7 +22,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use sextant_node::inside;
+use sextant_node::cluster_transport;
 use sextant_redo::Segments;
 
 use super::DevError;
@@ -264,8 +264,8 @@ impl Layout {
                 option("--proxy-protocol-networks", "127.0.0.1".into());
                 // Offer TLS to SQL clients too, using the cluster's certificate.
                 if let Some(dir) = &self.tls_dir {
-                    option("--ssl-cert-file", dir.join(inside::CERTIFICATE).into());
-                    option("--ssl-key-file", dir.join(inside::KEY).into());
+                    option("--ssl-cert-file", dir.join(cluster_transport::CERTIFICATE).into());
+                    option("--ssl-key-file", dir.join(cluster_transport::KEY).into());
                 }
                 self.pause_after_s
                     .iter()

@@ -17,11 +17,20 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use cluster_file::ClusterFile;
+pub(crate) use detach::is_running;
+use layout::{DEFAULT_BASE_PORT, Layout, NODES_PER_AZ, NODES_PER_AZ_MAX, Role};
+use replicas::Replicas;
 use sextant_node::identity::{DataDir, IdentityError};
 use sextant_node::logging::Format;
 use sextant_node::net::BindError;
 use sextant_node::pem::TlsError;
 use sextant_redo::Segments;
+
+use crate::certs::CertsError;
+use crate::instance::autoscale::policy::{AutoscalePolicy, PolicyFileError};
+use crate::logs::Logs;
+use crate::{archive_key, certs};
 
 mod child;
 pub(crate) mod cluster_file;
@@ -31,15 +40,6 @@ pub(crate) mod layout;
 mod replicas;
 mod scrape;
 mod supervisor;
-
-use crate::archive_key;
-use crate::certs::{self, CertsError};
-use crate::instance::autoscale::wish::{AutoscalePolicy, PolicyFileError};
-use crate::logs::Logs;
-use cluster_file::ClusterFile;
-pub(crate) use detach::is_running;
-use layout::{DEFAULT_BASE_PORT, Layout, NODES_PER_AZ, NODES_PER_AZ_MAX, Role};
-use replicas::Replicas;
 
 /// Data folder when none is given.
 pub(crate) const DEFAULT_DATA: &str = "./sextant-data";

@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use super::DevError;
 use super::layout::REPLICAS_MAX;
-use crate::instance::autoscale::wish::{AutoscalePolicy, PolicyFileError};
+use crate::instance::autoscale::policy::{AutoscalePolicy, PolicyFileError};
 
 /// The value of `--replicas`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -5,21 +5,21 @@ use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use scaling::{PollResult, Scaling};
 use sextant_meta::MetaClient;
+use sextant_node::cluster_transport::Mode;
 use sextant_node::identity::DataDir;
-use sextant_node::inside::{self, Mode};
-use sextant_node::{exit, net, shutdown, sql_port};
+use sextant_node::{cluster_transport, exit, net, shutdown, sql_port};
 use tokio::runtime::Builder;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
 use super::child::{Child, Exited, last_line};
-use super::cluster_file::{self, ClusterFile};
+use super::cluster_file::ClusterFile;
 use super::layout::{Layout, Role};
-use super::{DevError, SupervisorOptions, scrape};
+use super::{DevError, SupervisorOptions, cluster_file, scrape};
 use crate::region;
-use scaling::{PollResult, Scaling};
 
 mod scaling;
 
@@ -76,7 +76,7 @@ pub(crate) async fn run(
     scrape::write(dir, &layout, wishes.by_load)?;
     if let Some(tls_dir) = &layout.tls_dir {
         // The supervisor's own requests to the cluster need a certificate too.
-        inside::start(tls_dir, Mode::Require)?;
+        cluster_transport::start(tls_dir, Mode::Require)?;
     }
     let (exits, mut exited) = mpsc::channel(64);
     let (events, mut happened) = mpsc::channel(64);

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use sextant_node::inside;
+use sextant_node::cluster_transport;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -18,7 +18,7 @@ const SOON: Duration = Duration::from_secs(14 * 86_400);
 
 /// Checks every process's certificate, if this command uses TLS itself. Unreachable processes are reported elsewhere.
 pub(super) async fn find(report: &Report) -> Vec<Problem> {
-    if !inside::is_on() {
+    if !cluster_transport::is_on() {
         return Vec::new();
     }
     let members = report
@@ -33,7 +33,7 @@ pub(super) async fn find(report: &Report) -> Vec<Problem> {
     let mut asking = JoinSet::new();
     for (who, address) in members.chain(nodes).chain(writers).chain(standbys) {
         asking.spawn(async move {
-            let stream = timeout(PATIENCE, inside::connect(&address)).await.ok()?.ok()?;
+            let stream = timeout(PATIENCE, cluster_transport::connect(&address)).await.ok()?.ok()?;
             ends_soon(format!("{who} at {address}"), stream.peer_ends()?, SystemTime::now())
         });
     }

@@ -8,7 +8,7 @@ use std::str::FromStr;
 use clap::Args;
 use serde::Deserialize;
 use sextant_meta::{MetaClient, MetaConfig, MetaError};
-use sextant_node::inside::Mode;
+use sextant_node::cluster_transport::Mode;
 use sextant_node::logging::Format;
 use sextant_node::shutdown;
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 use serde::Deserialize;
-use sextant_node::inside::Mode;
+use sextant_node::cluster_transport::Mode;
 use sextant_node::logging::Format;
 use sextant_node::{open_files, shutdown};
 use sextant_router::RouterConfig;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use serde::Deserialize;
-use sextant_node::inside::Mode;
+use sextant_node::cluster_transport::Mode;
 use sextant_node::logging::Format;
 use sextant_node::{live, shutdown};
 use sextant_redo::AzId;

@@ -2,7 +2,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`look`] | snapshots of the metadata view and every copy's state |
+//! | [`snapshot`] | snapshots of the metadata view and every copy's state |
 //! | [`states`] | checks on those snapshots |
 //! | [`pages`] | compares pages from several copies at the same read point |
 //! | [`report`] | counts of checks, and violations |
@@ -13,16 +13,16 @@
 use std::time::Duration;
 
 use clap::Args;
+use report::Report;
 use sextant_meta::MetaClient;
+use snapshot::Scope;
 
 use crate::status::StatusError;
 use crate::target::Ask;
-use look::Scope;
-use report::Report;
 
-mod look;
 mod pages;
 mod report;
+mod snapshot;
 mod states;
 
 /// How long any one process may take to answer.

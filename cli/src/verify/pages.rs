@@ -13,8 +13,8 @@ use sextant_redo::wire::Epochs;
 use sextant_redo::{Batch, Lsn, NodeId, PageId, SegmentId};
 use tokio::time::sleep;
 
-use super::look::{ClusterSnapshot, Group, Nodes, groups};
 use super::report::Report;
+use super::snapshot::{ClusterSnapshot, Group, Nodes, groups};
 
 /// Pages compared at one read point.
 const BATCH: usize = 64;

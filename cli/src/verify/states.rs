@@ -12,8 +12,8 @@ use sextant_redo::{AzId, Lsn, NodeId, VolumeId};
 use tokio::time::sleep;
 
 use super::PATIENCE;
-use super::look::{ClusterSnapshot, Group, Nodes, Scope};
 use super::report::Report;
+use super::snapshot::{ClusterSnapshot, Group, Nodes, Scope};
 
 /// Polling interval while waiting for convergence.
 const PAUSE: Duration = Duration::from_millis(250);

@@ -12,8 +12,8 @@ use sextant_pages::btree::{Direction, Edit, Resume, Tree};
 use sextant_pages::buffer::Stop;
 use sextant_redo::PageId;
 use sextant_tables::table::{RowBatch, RowBytes, RowId, TableScan};
-use sextant_tables::turn;
 use sextant_tables::txn::{Transaction, TxnError};
+use sextant_tables::yielding;
 use sextant_values::row::has_large;
 use sextant_values::{Datum, SqlResult};
 
@@ -63,7 +63,7 @@ impl Catalog {
                     }
                 }
                 relation::insert(txn, to, &row).await?;
-                turn::yield_if_due().await;
+                yielding::yield_if_due().await;
             }
         }
         let sequences = self.copy_sequences(txn).await?.root;
@@ -146,7 +146,7 @@ async fn copy_rows(txn: &mut Transaction, from: &TableInfo, to: &TableInfo) -> S
         }
         let rows: Vec<RowBytes<'_>> = rows.iter().map(|bytes| stored::row_bytes(bytes)).collect();
         to.store.insert_many(txn, first, &rows).await?;
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! The system catalog: the definitions of tables, indexes, sequences, schemas and other objects.
 //!
 //! The catalog is stored in multi-versioned tables with PostgreSQL's names (`system_tables`), so DDL is transactional. Statements
-//! do not read those tables. They use a [`CatalogView`], an immutable in-memory snapshot. A transaction holds its own changes in
+//! do not read those tables. They use a [`CatalogSnapshot`], an immutable in-memory snapshot. A transaction holds its own changes in
 //! an overlay, which is published at commit, before its locks are released.
 //!
 //! Invariants: a transaction that changes a relation holds an AccessExclusive lock on it until the transaction ends. A statement
@@ -326,3 +326,33 @@ impl Overlay {
         self.view = Arc::new(view);
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `AggregateFunctions`")]
+pub use self::AggregateFunctions as Steps;
+#[deprecated(since = "0.3.0", note = "renamed to `CatalogSnapshot`")]
+pub use self::CatalogSnapshot as CatalogView;
+#[deprecated(since = "0.3.0", note = "renamed to `IndexEntryKind`")]
+pub use self::IndexEntryKind as Entries;
+#[deprecated(since = "0.3.0", note = "renamed to `IndexExpr`")]
+pub use self::IndexExpr as Formula;
+#[deprecated(since = "0.3.0", note = "renamed to `NameResolver`")]
+pub use self::NameResolver as Names;
+#[deprecated(since = "0.3.0", note = "renamed to `ParameterMode`")]
+pub use self::ParameterMode as Way;
+#[deprecated(since = "0.3.0", note = "renamed to `RangeLimit`")]
+pub use self::RangeLimit as Limit;
+#[deprecated(since = "0.3.0", note = "renamed to `RoleSettingsKey`")]
+pub use self::RoleSettingsKey as SettingsPlace;
+#[deprecated(since = "0.3.0", note = "renamed to `RoutineBody`")]
+pub use self::RoutineBody as Body;
+#[deprecated(since = "0.3.0", note = "renamed to `StoredStatistics`")]
+pub use self::StoredStatistics as KeptStatistics;
+#[deprecated(since = "0.3.0", note = "renamed to `TableActivity`")]
+pub use self::TableActivity as Activity;
+#[deprecated(since = "0.3.0", note = "renamed to `TriggerEventSet`")]
+pub use self::TriggerEventSet as Events;
+#[deprecated(since = "0.3.0", note = "renamed to `TriggerFiringTime`")]
+pub use self::TriggerFiringTime as Firing;
+#[deprecated(since = "0.3.0", note = "renamed to `ViewReference`")]
+pub use self::ViewReference as Meant;

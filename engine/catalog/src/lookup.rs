@@ -220,7 +220,7 @@ impl<'a> NameResolver<'a> {
         Some(format!("{schema}{symbol}({})", types.join(",")))
     }
 
-    /// Looks up an operator by a name in the format of [`Names::operator_name`].
+    /// Looks up an operator by a name in the format of [`NameResolver::operator_name`].
     fn operator_named(&self, view: &'a CatalogSnapshot, text: &str, signed: bool) -> SqlResult<u32> {
         let (name, sides) = text.split_once('(').map_or((text, None), |(name, sides)| (name, Some(sides)));
         let name = name.trim();

@@ -6,8 +6,8 @@ use std::ops::Bound;
 use sextant_pages::btree::Direction;
 use sextant_pages::buffer::StorageError;
 use sextant_tables::table::{IndexScan, RowBatch, RowId, TableScan};
-use sextant_tables::turn;
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction, TxnError};
+use sextant_tables::yielding;
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, key, sqlstate, text_of};
 
 use super::model::TableInfo;
@@ -109,7 +109,7 @@ pub async fn insert_unindexed(
     let first = table.store.row_ids(rows.len() as u64).await?;
     let (mut bytes, mut ends) = (Vec::new(), Vec::with_capacity(rows.len()));
     for (id, row) in (first.0..).map(RowId).zip(rows.rows()) {
-        turn::yield_if_due_amortized().await;
+        yielding::yield_if_due_amortized().await;
         stored::append_new(txn, table, id, row, &mut bytes).await?;
         ends.push(bytes.len());
     }

@@ -1,7 +1,7 @@
 //! The catalog of a read replica, which is reloaded whenever the writer has changed it.
 //!
 //! Invariant: a statement's data snapshot and catalog snapshot are from the same moment. A replica has no relation locks that hold
-//! back the writer's changes, so both advance together under the `pairing` lock. A transaction that keeps its data snapshot also
+//! back the writer's changes, so both advance together under the `visibility_lock` lock. A transaction that keeps its data snapshot also
 //! keeps its catalog snapshot.
 
 use std::sync::Arc;

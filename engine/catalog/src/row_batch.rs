@@ -1,6 +1,6 @@
 //! Batches of rows, which executor operators pass to each other and to the client.
 
-use sextant_tables::turn::Pace;
+use sextant_tables::yielding::Pace;
 use sextant_values::Datum;
 
 /// A batch of rows of equal width, stored contiguously.
@@ -11,7 +11,7 @@ pub struct RowBatch {
     data: Vec<Datum>,
 }
 
-/// The progress of an interrupted [`RowBatch::sift`].
+/// The progress of an interrupted [`RowBatch::retain_resumable`].
 #[derive(Debug, Default)]
 pub struct RetainProgress {
     asked: usize,

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
 use sextant_query::expr::{EvalCx, FunctionScanItem, RowsSource};
-use sextant_tables::turn;
-use sextant_tables::turn::Pace;
+use sextant_tables::yielding;
+use sextant_tables::yielding::Pace;
 use sextant_values::functions::Rows;
 use sextant_values::{Datum, SqlResult};
 
@@ -190,7 +190,7 @@ impl ProjectSetNode {
             if !out.is_empty() {
                 return Ok(Some(out));
             }
-            turn::yield_if_due().await;
+            yielding::yield_if_due().await;
         }
     }
 

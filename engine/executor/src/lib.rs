@@ -12,50 +12,50 @@
 //! | `join`, `apply` | joins; LATERAL joins |
 //! | `aggregate`, `window` | aggregation; window functions |
 //! | `distinct`, `set` | duplicate elimination; set operations |
-//! | `sort`, `few`, `ties` | sorting; sorting of small inputs; `FETCH ... WITH TIES` |
-//! | `common`, `recursive` | shared CTEs; recursive CTEs |
-//! | `subquery`, `remembered` | uncorrelated subqueries; cached results of correlated subqueries |
-//! | `lock`, `copied` | row locking above joins and sorts, with EvalPlanQual rechecks |
+//! | `sort`, `small_sort`, `ties` | sorting; sorting of small inputs; `FETCH ... WITH TIES` |
+//! | `cte`, `recursive` | shared CTEs; recursive CTEs |
+//! | `subquery`, `subplan_cache` | uncorrelated subqueries; cached results of correlated subqueries |
+//! | `lock`, `row_mark_copy` | row locking above joins and sorts, with EvalPlanQual rechecks |
 //! | `modify` | INSERT, UPDATE, DELETE and MERGE, with constraints, triggers and policies |
 //! | `vectorized` | vectorized scans, joins and aggregation |
-//! | `spill`, `kept_rows` | rows that exceed `work_mem`; rows retained for cursors |
+//! | `spill`, `cursor_rows` | rows that exceed `work_mem`; rows retained for cursors |
 //! | `routines` | the interface for calling user-defined functions |
-//! | `explain`, `watched` | EXPLAIN; instrumentation for EXPLAIN ANALYZE |
+//! | `explain`, `instrument` | EXPLAIN; instrumentation for EXPLAIN ANALYZE |
 //! | `analyze` | ANALYZE |
 //! | `large_objects` | large objects |
 
 mod aggregate;
 pub mod analyze;
 mod apply;
-mod common;
-mod copied;
+mod cte;
+mod cursor_rows;
 mod distinct;
 pub mod explain;
-mod few;
 mod functions;
+mod instrument;
 mod join;
-mod kept_rows;
 pub mod large_objects;
 mod lock;
 pub mod modify;
 mod node;
 mod recursive;
-mod remembered;
 pub mod routines;
+mod row_mark_copy;
 mod scan;
 mod set;
+mod small_sort;
 mod sort;
 mod spill;
+mod subplan_cache;
 pub mod subquery;
 mod ties;
 pub mod vectorized;
-mod watched;
 mod window;
 
 use std::cell::RefCell;
 use std::sync::Arc;
 
-pub use kept_rows::{CursorRetention, CursorRows};
+pub use cursor_rows::{CursorRetention, CursorRows};
 pub use modify::constraints::{EnforceConstraints, check_not_null, check_row};
 pub use modify::dml::ModifyTable;
 pub use modify::foreign_keys::{check_key_visible, check_not_referenced, referenced_key};
@@ -65,7 +65,6 @@ pub use modify::returned::{ReturnedRows, ReturnedRowsBuilder};
 pub use modify::statement::PendingCteEvents;
 pub use modify::triggers::{ChangedRow, FireTriggers};
 pub use node::Node;
-pub use remembered::SubplanCache;
 use sextant_query::bind::Cte;
 use sextant_query::expr::{
     ASSIGNED_XID_MEMO_KEY, CURRENT_SNAPSHOT_MEMO_KEY, EXPORT_SNAPSHOT_MEMO_KEY, EvalCx, PendingCall,
@@ -74,16 +73,17 @@ use sextant_query::expr::{
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::spill::Spill;
 use sextant_tables::table::RowId;
-use sextant_tables::turn;
 use sextant_tables::txn::{Running, Snapshot, Transaction};
+use sextant_tables::yielding;
 use sextant_values::crypt::crypt;
 use sextant_values::xid::{PgSnapshot, xid8};
 use sextant_values::{Datum, Record, SqlError, SqlResult};
 use sextant_volume::BoxFuture;
 pub(crate) use spill::hash_budget;
+pub use subplan_cache::SubplanCache;
 pub use vectorized::set_max_processors;
 
-use self::common::CteRows;
+use self::cte::CteRows;
 use self::routines::Routines;
 
 /// The execution context of a running statement.
@@ -218,7 +218,7 @@ impl<'a> Cx<'a> {
         &mut self,
         f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
     ) -> SqlResult<T> {
-        turn::yield_if_due_amortized().await;
+        yielding::yield_if_due_amortized().await;
         let mut drawn = VolatileMemo::default();
         match self.attempt(&mut drawn, f)? {
             Attempt::Done(value) => Ok(value),
@@ -238,7 +238,7 @@ impl<'a> Cx<'a> {
             match self.evaluate_up_to_run(&mut drawn, first.take(), f).await? {
                 Attempt::Done(value) => return Ok(value),
                 Attempt::Wait(PendingCall::Subquery(query, args)) => {
-                    let run: BoxFuture<'_, _> = Box::pin(remembered::run(query, args, self));
+                    let run: BoxFuture<'_, _> = Box::pin(subplan_cache::run(query, args, self));
                     run.await?;
                 }
                 Attempt::Wait(PendingCall::TransactionId) => {
@@ -274,7 +274,7 @@ impl<'a> Cx<'a> {
         mut first: Option<Attempt<T>>,
         f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
     ) -> SqlResult<Attempt<T>> {
-        turn::yield_if_due_amortized().await;
+        yielding::yield_if_due_amortized().await;
         loop {
             let attempt = match first.take() {
                 Some(attempt) => attempt,

@@ -9,8 +9,8 @@ use sextant_query::bind::SortKey;
 use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::plan::{Instrumentation, Plan, Pruning};
 use sextant_query::system::SystemRelation;
-use sextant_tables::turn;
-use sextant_tables::turn::Pace;
+use sextant_tables::yielding;
+use sextant_tables::yielding::Pace;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, key, sqlstate};
 use sextant_volume::BoxFuture;
@@ -18,8 +18,6 @@ use sextant_volume::BoxFuture;
 use super::Cx;
 use super::aggregate::AggregateNode;
 use super::apply::ApplyNode;
-use super::common::CteScanNode;
-use super::copied::RowMarkCopyNode;
 use super::distinct::DistinctNode;
 use super::functions::{FunctionsNode, ProjectSetNode};
 use super::join::JoinNode;
@@ -29,9 +27,11 @@ use super::scan::Scanner;
 use super::set::SetNode;
 use super::sort::SortNode;
 use super::ties::TiesNode;
-use super::watched::InstrumentedNode;
 use super::window::WindowNode;
+use crate::cte::CteScanNode;
+use crate::instrument::InstrumentedNode;
 use crate::modify::returned::ReturnedRows;
+use crate::row_mark_copy::RowMarkCopyNode;
 use crate::vectorized::tree::LoadedBuildRows;
 
 /// The target number of rows in a batch that a node produces.
@@ -287,7 +287,7 @@ impl Node {
         cx: &'a mut Cx<'_>,
     ) -> BoxFuture<'a, SqlResult<Option<RowBatch>>> {
         Box::pin(async move {
-            turn::yield_if_due().await;
+            yielding::yield_if_due().await;
             match self {
                 Node::One(done) => {
                     if std::mem::replace(done, true) {
@@ -428,7 +428,7 @@ pub(super) async fn project(
     })
     .await?;
     if *done < end {
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
     }
     Ok(out)
 }
@@ -455,7 +455,7 @@ async fn sift(
         })
     };
     while !cx.compute(&mut some).await? {
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
     }
     Ok(())
 }

@@ -6,14 +6,14 @@ use sextant_catalog::RowBatch;
 use sextant_query::bind::SortKey;
 use sextant_query::session::debug_switches::Switch;
 use sextant_tables::spill::{Sorted, Sorter};
-use sextant_tables::turn;
-use sextant_tables::turn::Pace;
+use sextant_tables::yielding;
+use sextant_tables::yielding::Pace;
 use sextant_values::{Datum, SqlResult, key};
 
 use super::Cx;
-use super::few::{Entry, SmallSorter};
 use super::node::{BATCH, Node};
 use super::spill::{Row, budget};
+use crate::small_sort::{Entry, SmallSorter};
 
 /// The executor node for a sort.
 pub struct SortNode {
@@ -94,7 +94,7 @@ impl SortNode {
                             }
                         }
                     }
-                    Pushed::Some => turn::yield_if_due().await,
+                    Pushed::Some => yielding::yield_if_due().await,
                 }
             }
             if let (ActiveSorter::Few(few), true) = (&taking, untold > BOUND_UPDATE_ROWS)

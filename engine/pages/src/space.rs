@@ -368,6 +368,10 @@ pub(crate) fn finish(mtr: &mut MiniTxn<'_>) {
     }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `copy_origin_pages`")]
+pub use self::copy_origin_pages as bring_pages;
+
 #[cfg(test)]
 mod tests {
     use sextant_volume::memory::MemoryStore;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use sextant_catalog::{
     NameResolver, RowBatch, TEMP_SCHEMA_PREFIX, TableInfo, TriggerEventSet, TriggerFiringTime,
 };
+use sextant_executor::modify::bulk_insert;
 use sextant_executor::modify::constraints::check_not_null;
 use sextant_executor::modify::foreign_keys::AfterEventQueue;
 use sextant_executor::modify::leaves::{LeafTable, Leaves};
-use sextant_executor::modify::loading;
 use sextant_executor::modify::moving::trigger_moved_row_error;
 use sextant_executor::modify::statement::end_statement;
 use sextant_executor::{EnforceConstraints, FireTriggers};
@@ -396,9 +396,9 @@ impl CopyIn {
         let batches = batches.filter(|(_, (_, batch))| !batch.rows.is_empty());
         let most = self.ctx.maintenance_memory();
         for (n, (leaf, Batch { rows, numbers })) in batches {
-            if let Err(error) = loading::insert(txn, &leaf.table, &rows, Some(&numbers), most).await {
+            if let Err(error) = bulk_insert::insert(txn, &leaf.table, &rows, Some(&numbers), most).await {
                 self.error_location =
-                    CopyErrorLocation::Written(loading::take_failed_row(txn).unwrap_or(self.number));
+                    CopyErrorLocation::Written(bulk_insert::take_failed_row(txn).unwrap_or(self.number));
                 return Err(error);
             }
             if self.referential.tables.is_empty() && self.referential.triggers.is_empty() {
@@ -423,8 +423,8 @@ impl CopyIn {
         result: SqlResult<()>,
     ) -> BoxFuture<'a, SqlResult<()>> {
         Box::pin(async {
-            let closed = loading::finish(txn, result).await;
-            if let Some(number) = loading::take_failed_row(txn) {
+            let closed = bulk_insert::finish(txn, result).await;
+            if let Some(number) = bulk_insert::take_failed_row(txn) {
                 self.error_location = CopyErrorLocation::Written(number);
             }
             closed
@@ -438,7 +438,7 @@ impl CopyIn {
 
     async fn end(mut self, txn: &mut Transaction) -> SqlResult<u64> {
         self.flush(txn).await?;
-        loading::flush_pending_keys(txn).await?;
+        bulk_insert::flush_pending_keys(txn).await?;
         let snapshot = txn.snapshot();
         let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
         let moved = self.keys.transition_tables.clone();

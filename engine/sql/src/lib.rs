@@ -61,3 +61,21 @@ pub use sextant_query::{
     identity, login, may_connect, parse, parse_with_backslashes,
 };
 pub use vacuum::vacuum;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CopyErrorLocation`")]
+pub use self::CopyErrorLocation as CopyPlace;
+#[deprecated(since = "0.3.0", note = "renamed to `CursorRetention`")]
+pub use self::CursorRetention as Keeping;
+#[deprecated(since = "0.3.0", note = "renamed to `CursorRows`")]
+pub use self::CursorRows as KeptRows;
+#[deprecated(since = "0.3.0", note = "renamed to `DatabaseConnection`")]
+pub use self::DatabaseConnection as Entered;
+#[deprecated(since = "0.3.0", note = "renamed to `IndexExpr`")]
+pub use self::IndexExpr as Formula;
+#[deprecated(since = "0.3.0", note = "renamed to `forward_only_error`")]
+pub use self::forward_only_error as only_forward;
+#[deprecated(since = "0.3.0", note = "renamed to `run_pre_commit`")]
+pub use self::run_pre_commit as settle;
+#[deprecated(since = "0.3.0", note = "renamed to `set_max_processors`")]
+pub use self::set_max_processors as allow_processors;

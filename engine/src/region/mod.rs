@@ -5,26 +5,25 @@
 //! | file | purpose |
 //! | --- | --- |
 //! | `append` | appends the log, with backpressure from storage |
-//! | `life` | copies pages, then archived log, then streamed log, until promotion |
-//! | `shown` | the status for `/health` and `/metrics` |
+//! | `replicate` | copies pages, then archived log, then streamed log, until promotion |
+//! | `status` | the status for `/health` and `/metrics` |
 //!
 //! Invariants: only log that is durable in the other region is appended, so it can never be rolled back. Only whole
 //! mini-transactions are appended, so the volume is consistent at every visible point.
 
 mod append;
-mod life;
-mod shown;
+mod replicate;
+mod status;
 
 use std::sync::Arc;
 
 use sextant_meta::MetaClient;
 use sextant_redo::Lsn;
 use sextant_volume::{LogStore, Opened, Volume, VolumeError};
+pub(crate) use status::RegionStatus;
 
 use crate::config::EngineConfig;
 use crate::front::Probe;
-
-pub(crate) use shown::RegionStatus;
 
 /// The next action for an opened volume.
 pub(crate) enum Next {
@@ -67,7 +66,7 @@ pub(crate) async fn follow(
 ) -> Result<Next, VolumeError> {
     tokio::select! {
         biased;
-        next = life::run(config, meta, probe, volume, opened) => next,
+        next = replicate::run(config, meta, probe, volume, opened) => next,
         // Another engine in this region is taking over the replication.
         () = volume.asked_to_hand_over() => Ok(Next::Open { reach: Lsn::ZERO }),
         error = volume.lost() => Err(error),

@@ -2,13 +2,14 @@
 //! reads. When the connection breaks, the replica reconnects to the current writer and keeps its cache if that writer can continue
 //! the log. Otherwise it ends its sessions and starts with an empty cache.
 
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use sextant_meta::{MetaClient, VolumeInfo};
-use sextant_node::inside::WriteHalf;
+use sextant_node::cluster_transport::WriteHalf;
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::{ClusterId, Lsn, VolumeId};
 use sextant_sql::Database;
@@ -28,12 +29,12 @@ use super::writer::Writer;
 use crate::config::EngineConfig;
 use crate::front::Probe;
 use crate::metrics::REPLICA_LAG;
-use crate::pasts::TimeTravel;
 use crate::port::Port;
-use crate::rest;
+use crate::prewarm::{Identity, Prewarmer};
 use crate::server::Server;
 use crate::session::End;
-use crate::warmth::{self, Identity, Prewarmer};
+use crate::time_travel::TimeTravel;
+use crate::{auto_pause, prewarm};
 
 /// The delay before looking for the writer again.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -254,7 +255,7 @@ impl ReplicaTask {
                 }
                 Ok(ToReplica::Writer(state)) => {
                     self.writer_quiet_s.store(state.quiet_s, Relaxed);
-                    if self.config.tier <= rest::HOT_STANDBY_TIER_MAX {
+                    if self.config.tier <= auto_pause::HOT_STANDBY_TIER_MAX {
                         self.probe.capacity().follow(state);
                     }
                     continue;
@@ -395,7 +396,7 @@ struct Work {
     store: Arc<ReplicaStore>,
     pool: Arc<BufferPool>,
     database: Arc<OnceLock<Arc<Database>>>,
-    /// This and the next three fields are shared with [`Life`].
+    /// This and the next three fields are shared with [`ReplicaTask`].
     follows: Arc<Mutex<String>>,
     writer_quiet_s: Arc<AtomicU64>,
     rests: Arc<Notify>,
@@ -444,7 +445,7 @@ impl Work {
             () = Arc::clone(&server).accept_from(&mut port) => {}
             () = capacity.run_autoscaler(&self.pool, &server, None) => {}
             () = self.rest(&server) => {}
-            () = warmth::run_prewarmer(warmth.as_ref()) => {}
+            () = prewarm::run_prewarmer(warmth.as_ref()) => {}
             () = server.measure() => {}
             () = self.follow_catalog(&database) => {}
             () = show_lag(measured) => {}
@@ -463,9 +464,10 @@ impl Work {
     /// Notifies `rests` when this replica is idle and should pause. Never returns.
     async fn rest(&self, server: &Server) {
         let after = self.config.pause_after_s.unwrap_or(u64::MAX);
-        let is_needed =
-            || self.config.tier <= rest::HOT_STANDBY_TIER_MAX && self.writer_quiet_s.load(Relaxed) < after;
-        rest::wait_until_idle(&self.config, server, is_needed).await;
+        let is_needed = || {
+            self.config.tier <= auto_pause::HOT_STANDBY_TIER_MAX && self.writer_quiet_s.load(Relaxed) < after
+        };
+        auto_pause::wait_until_idle(&self.config, server, is_needed).await;
         self.rests.notify_one();
         std::future::pending().await
     }

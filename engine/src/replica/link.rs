@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use bytes::BytesMut;
-use sextant_node::inside::{self, ReadHalf, WriteHalf};
+use sextant_node::cluster_transport;
+use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
 use sextant_redo::frame;
 use sextant_volume::follow::{Follow, ToReplica, ToWriter, Welcome};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -40,7 +41,7 @@ impl Link {
         token: Option<&str>,
         follow: Follow,
     ) -> Result<(Link, WriteHalf, Welcome), String> {
-        let stream = inside::connect(address).await.map_err(|error| error.to_string())?;
+        let stream = cluster_transport::connect(address).await.map_err(|error| error.to_string())?;
         let (read, mut write) = stream.into_split();
         let token = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
         let request = format!(

@@ -174,6 +174,10 @@ impl Activity {
     }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `SessionActivity`")]
+pub use self::SessionActivity as Shown;
+
 #[cfg(test)]
 mod tests {
     use super::*;

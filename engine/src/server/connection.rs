@@ -8,17 +8,17 @@ use sextant_node::proxy::Proxied;
 use sextant_node::statement;
 use sextant_pages::waits;
 use sextant_sql::{DatabaseConnection, Login};
-use sextant_tables::turn;
+use sextant_tables::yielding;
 use sextant_values::{SqlError, sqlstate};
 use tokio::net::TcpStream;
 
 use super::activity::Client;
+use super::poll_on_wake::PollOnWake;
 use super::registry::{Registry, Ticket};
-use super::seldom::PollOnWake;
-use super::startup::{self, Opening, Parameters};
-use super::{Server, metrics};
+use super::startup::{Opening, Parameters};
+use super::{Server, metrics, startup};
 use crate::audit::SessionAudit;
-use crate::door::{Authenticated, LoginRequest, passing};
+use crate::auth::{Authenticated, LoginRequest, key_handoff};
 use crate::session::{End, Failure, Flow, Session, codes, report};
 use crate::wire::{Frame, Wire, WireError, backend};
 
@@ -148,7 +148,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         database: parameters.database.clone(),
         application: parameters.settings.iter().rev().find_map(named).unwrap_or_default(),
         addr: Some(peer),
-        encryption: crate::door::tls::encryption(&wire).map(Arc::new),
+        encryption: crate::auth::tls::encryption(&wire).map(Arc::new),
     };
     let admitted = server.registry.admit(client, &login);
     let entered = match admitted {
@@ -176,12 +176,12 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         address: peer.ip().to_canonical(),
     }));
     startup::welcome(&mut wire.out, &parameters, &ticket);
-    let router = parameters.settings.iter().rev().find(|(name, _)| name == passing::ROUTER_KEY_PARAMETER);
+    let router = parameters.settings.iter().rev().find(|(name, _)| name == key_handoff::ROUTER_KEY_PARAMETER);
     if let Some(((_, router), client_key)) = router.zip(client_key)
         && through_proxy
-        && let Some(sealed) = passing::sealed(&client_key, router)
+        && let Some(sealed) = key_handoff::sealed(&client_key, router)
     {
-        backend::parameter_status(&mut wire.out, passing::LOGIN_KEY_PARAMETER, &sealed);
+        backend::parameter_status(&mut wire.out, key_handoff::LOGIN_KEY_PARAMETER, &sealed);
     }
     if let Err(failure) = session.apply_initial_as_of().await {
         end(wire, peer, failure).await;
@@ -296,7 +296,7 @@ async fn wait(
     heard: &mut IdleEvents<'_>,
 ) -> Result<Option<Frame>, Failure> {
     count(wire);
-    turn::rest();
+    yielding::rest();
     let (idle, ended) = (session.idle_limit(), &mut heard.ends[usize::from(session.is_amid())]);
     loop {
         {

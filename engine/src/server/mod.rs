@@ -7,29 +7,30 @@ pub mod activity;
 mod connection;
 mod gate;
 mod metrics;
+mod poll_on_wake;
 mod polling;
 mod registry;
-mod seldom;
 mod startup;
 mod threads;
 
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use activity::SessionActivity;
+pub(crate) use metrics::register as register_metrics;
 use parking_lot::Mutex;
+use registry::Registry;
 use sextant_node::net::{Accepted, Acceptor};
 use sextant_sql::Database;
+use threads::Threads;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
-use crate::door::Authenticator;
-use crate::pasts::TimeTravel;
+use crate::auth::Authenticator;
 use crate::session::{End, Hub};
-use activity::SessionActivity;
-pub(crate) use metrics::register as register_metrics;
-use registry::Registry;
-use threads::Threads;
+use crate::time_travel::TimeTravel;
 
 /// The number of connections allowed in startup beyond the session limit, so that cancel requests reach a full server.
 const STARTUPS_EXTRA: usize = 64;

@@ -13,7 +13,7 @@ use tokio::sync::Notify;
 
 use super::activity::{Activity, Client, SessionActivity};
 use super::metrics;
-use crate::door::Authenticator;
+use crate::auth::Authenticator;
 use crate::session::{End, Interrupt, codes};
 
 struct Entry {

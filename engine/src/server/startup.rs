@@ -1,6 +1,6 @@
 //! Connection startup: encryption requests, CancelRequest, protocol version and startup parameters.
 //!
-//! [Authentication](crate::door) takes place between [`Opening::Session`] and [`welcome`].
+//! [Authentication](crate::auth) takes place between [`Opening::Session`] and [`welcome`].
 
 use std::net::SocketAddr;
 
@@ -8,7 +8,7 @@ use bytes::BytesMut;
 use sextant_values::{SqlError, sqlstate};
 
 use super::registry::{Registry, Ticket};
-use crate::door::{Authenticator, HANDSHAKES};
+use crate::auth::{Authenticator, HANDSHAKES};
 use crate::session::{Failure, codes};
 use crate::wire::startup::{Startup, decode};
 use crate::wire::{Wire, backend};

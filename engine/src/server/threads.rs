@@ -3,18 +3,19 @@
 //! A work-stealing runtime wakes a second thread for nearly every message to look for more work. On a machine with few processors,
 //! that costs as much as a short statement.
 //!
-//! Sessions share a thread in [time slices](sextant_tables::turn) of one millisecond, which is long compared with a point select.
+//! Sessions share a thread in [time slices](sextant_tables::yielding) of one millisecond, which is long compared with a point select.
 //! So a session whose statement exhausts [`TURNS_AT_HOME`] slices in a row moves to a second set of threads for long-running work,
 //! and moves back after its next short statement. The [`Gate`] limits how many of all these threads run at once.
 
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use sextant_tables::turn;
+use sextant_tables::yielding;
 use tokio::net::TcpStream;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
@@ -163,7 +164,7 @@ impl MigratingSession {
                 if self.turn((&poller, &pass), context).is_ready() {
                     return Poll::Ready(false);
                 }
-                used_up = if turn::was_used_up() { used_up + 1 } else { 0 };
+                used_up = if yielding::was_used_up() { used_up + 1 } else { 0 };
                 if used_up < TURNS_AT_HOME { Poll::Pending } else { Poll::Ready(true) }
             });
             if is_long.await {
@@ -182,8 +183,8 @@ impl MigratingSession {
                 if self.turn((&poller, &pass), context).is_ready() {
                     return Poll::Ready(false);
                 }
-                was_long |= turn::was_used_up();
-                if turn::rests() && !std::mem::take(&mut was_long) {
+                was_long |= yielding::was_used_up();
+                if yielding::rests() && !std::mem::take(&mut was_long) {
                     Poll::Ready(true)
                 } else {
                     Poll::Pending
@@ -200,7 +201,7 @@ impl MigratingSession {
     fn turn(&mut self, (poller, pass): (&Poller, &Pass), context: &mut Context<'_>) -> Poll<()> {
         poller.count_run();
         pass.take();
-        turn::begin();
+        yielding::begin();
         self.work.as_mut().poll(context)
     }
 }
@@ -235,11 +236,11 @@ mod tests {
             while let Ok(millis) = stream.read_u8().await {
                 let end = std::time::Instant::now() + Duration::from_millis(millis.into());
                 while std::time::Instant::now() < end {
-                    turn::yield_if_due().await;
+                    yielding::yield_if_due().await;
                 }
                 let at = here();
                 stream.write_all(format!("{at:20}").as_bytes()).await.expect("told");
-                turn::rest();
+                yielding::rest();
             }
         };
         let mut client = connected(&threads, serve).await;

@@ -7,16 +7,16 @@ use std::pin::pin;
 
 use bytes::Bytes;
 use sextant_sql::{CopyEncoding, CopyErrorLocation, CopyFormat, CopyIn, CopySpec, StatementKind};
-use sextant_tables::turn;
 use sextant_tables::txn::Transaction;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::copy::{Binary, Fields, Format, Lines};
 use super::encoding::decode_value;
 use super::run::Tag;
 use super::{Failure, Session, violation};
-use crate::wire::frontend::{self, Frontend};
-use crate::wire::{Wire, WireError, backend};
+use crate::wire::frontend::Frontend;
+use crate::wire::{Wire, WireError, backend, frontend};
 
 /// The maximum length of a line or value in an error's context, in bytes.
 const SHOWN: usize = 100;
@@ -75,7 +75,7 @@ impl Session {
 
     /// Reads the next CopyData or CopyDone message, skipping Sync and Flush.
     async fn piece(&mut self, wire: &mut Wire) -> Result<Piece, Failure> {
-        turn::yield_if_due_amortized().await;
+        yielding::yield_if_due_amortized().await;
         self.guard.check()?;
         loop {
             let next = pin!(async { Ok(wire.next().await) });
@@ -130,7 +130,7 @@ impl TextRows {
 
     async fn put_lines(&mut self, last: bool, txn: &mut Transaction) -> SqlResult<()> {
         while self.lines.advance(last)? {
-            turn::yield_if_due_amortized().await;
+            yielding::yield_if_due_amortized().await;
             match self.header.take() {
                 Some(false) => continue,
                 Some(true) => {
@@ -237,7 +237,7 @@ struct BinaryRows {
 impl BinaryRows {
     async fn put_rows(&mut self, last: bool, txn: &mut Transaction) -> SqlResult<()> {
         while let Some(fields) = self.reader.next()? {
-            turn::yield_if_due_amortized().await;
+            yielding::yield_if_due_amortized().await;
             self.row += 1;
             self.sink.begin_row(self.row);
             let (got, expected) = (fields.len(), self.sink.columns().len());

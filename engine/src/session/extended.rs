@@ -11,10 +11,10 @@ use sextant_values::{Datum, Formatting, SqlError, SqlResult, decode_binary, deco
 use super::block::State;
 use super::encoding::decode_value;
 use super::portal::{Portal, Statement};
-use super::rows::{self, Formats};
+use super::rows::Formats;
 use super::run::{DerivedSettings, PortalOutcome};
 use super::simple::complete;
-use super::{Failure, Session, codes, metrics};
+use super::{Failure, Session, codes, metrics, rows};
 use crate::wire::frontend::{Bind, Frontend, Target};
 use crate::wire::{Wire, backend};
 
@@ -184,7 +184,7 @@ impl Session {
                     && self.block.state == State::Implicit
                     && !self.block.only_planned
                 {
-                    return Err(super::steer::not_in_block(what).into());
+                    return Err(super::utility::not_in_block(what).into());
                 }
                 PortalOutcome::Done(Box::pin(self.run_utility(&portal, false, wire)).await?)
             }

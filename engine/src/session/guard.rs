@@ -1,7 +1,7 @@
 //! Interrupts a statement on timeout, cancellation, engine shutdown or client disconnect.
 //!
 //! A statement is stopped by dropping its future at an await point. CPU-bound work yields every millisecond
-//! ([`sextant_tables::turn`]), so a statement can be stopped anywhere.
+//! ([`sextant_tables::yielding`]), so a statement can be stopped anywhere.
 //!
 //! Invariants: a commit's outcome is reported truthfully. If its record is not in the log yet, it is rolled back and reported as
 //! failed. Otherwise the session waits briefly for it to become durable and reports success, or reports an unknown outcome

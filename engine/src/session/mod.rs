@@ -7,7 +7,7 @@
 //! | `simple`, `extended` | the two query protocols |
 //! | `function_call` | fast-path function calls by OID |
 //! | `portal`, `run`, `rows` | binds and runs statements, and writes their rows |
-//! | `steer`, `cursors`, `settings` | utility statements, cursors and settings |
+//! | `utility`, `cursors`, `settings` | utility statements, cursors and settings |
 //! | `copy_in`, `copy_out`, `copy` | COPY |
 //! | `channels` | LISTEN and NOTIFY |
 //! | `encoding`, `binary_text` | client encodings other than UTF-8 |
@@ -49,38 +49,37 @@ mod savepoint;
 mod settings;
 mod simple;
 mod slow;
-mod steer;
 mod travel;
+mod utility;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use block::Block;
 use bytes::BytesMut;
+pub use channels::Hub;
+use channels::Mailbox;
+use guard::Guard;
+pub use interrupt::{End, Interrupt};
+pub(crate) use metrics::register as register_metrics;
+use plans::Plans;
+use portal::{Portals, Statements};
+pub use report::Failure;
+use routed::Routed;
+use run::DerivedSettings;
+use settings::SharedSettings;
+pub use settings::{SERVER_VERSION, Settings};
 use sextant_sql::{AuditTrail, CopyEncoding, Database, Login, SessionContext, Sessions};
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
-
-pub use channels::Hub;
-pub use interrupt::{End, Interrupt};
-pub(crate) use metrics::register as register_metrics;
-pub use report::Failure;
-use settings::SharedSettings;
-pub use settings::{SERVER_VERSION, Settings};
-
-use crate::server::activity::Activity;
-use crate::wire::backend::{self, Status};
-use crate::wire::frontend::{self, Frontend, MessageError};
-use crate::wire::{Frame, Recode, Wire};
-use block::Block;
-use channels::Mailbox;
-use guard::Guard;
-use plans::Plans;
-use portal::{Portals, Statements};
-use routed::Routed;
-use run::DerivedSettings;
 use slow::{Part, Stopwatch};
 use travel::Travel;
+
+use crate::server::activity::Activity;
+use crate::wire::backend::Status;
+use crate::wire::frontend::{Frontend, MessageError};
+use crate::wire::{Frame, Recode, Wire, backend, frontend};
 
 /// How long a closing session waits for its temporary tables to be dropped.
 const TEMPORARY: Duration = Duration::from_secs(5);

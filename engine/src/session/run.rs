@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_sql::{CopyEncoding, IsolationLevel, ParsedStatement, Prepared, RowBatch, StatementKind};
-use sextant_tables::turn;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, Styles, sqlstate};
 
 use super::block::State;
@@ -199,7 +199,7 @@ impl Session {
 
     /// Pulls the next batch of rows, and returns false at the end. Yields regularly, even if all pages are cached.
     pub(super) async fn pull(&mut self, running: &mut Running, wire: &Wire) -> SqlResult<bool> {
-        turn::yield_if_due_amortized().await;
+        yielding::yield_if_due_amortized().await;
         self.guard.check()?;
         let txn = self.block.txn.as_mut().ok_or_else(no_transaction)?;
         let work = pin!(running.execution.next_batch(txn));

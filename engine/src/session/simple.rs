@@ -9,9 +9,9 @@ use sextant_values::{SqlError, sqlstate};
 
 use super::block::{State, in_failed_block};
 use super::portal::{Portal, Statement};
-use super::rows::{self, Formats};
+use super::rows::Formats;
 use super::run::{PortalOutcome, Tag};
-use super::{Failure, Session, metrics};
+use super::{Failure, Session, metrics, rows};
 use crate::wire::{Wire, backend};
 
 impl Session {
@@ -171,7 +171,7 @@ pub(super) fn complete(kind: &StatementKind, tag: Option<Tag>, wire: &mut Wire) 
 /// Rejects a statement that runs its own transactions, which is not allowed in a multi-statement query string.
 fn refuse_in_string(kind: &StatementKind) -> Result<(), SqlError> {
     match kind.own_transactions() {
-        Some(what) => Err(super::steer::not_in_block(what)),
+        Some(what) => Err(super::utility::not_in_block(what)),
         None => Ok(()),
     }
 }

@@ -7,7 +7,7 @@ use sextant_sql::{Database, DatabaseConnection};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Failure, Session};
-use crate::pasts::{EPOCH, TimeTravel};
+use crate::time_travel::{EPOCH, TimeTravel};
 
 /// The name of the time travel setting.
 pub(super) const AS_OF: &str = "sextant.as_of";

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
 };
+use sextant_engine::auth::{Authenticator, Files, tls};
 use sextant_engine::catalog::RoleInfo;
-use sextant_engine::door::{Authenticator, Files, tls};
 use sextant_engine::server::{Limits, Server};
 use sextant_engine::txn::Isolation;
 use sextant_engine::types::password::Verifier;
@@ -20,9 +20,10 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Command;
 use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::aws_lc_rs};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use crate::harness::in_time;
 use crate::raw::Raw;

@@ -153,6 +153,10 @@ pub fn decode(mut bytes: &[u8]) -> Option<String> {
     bytes.is_empty().then(|| text(&normalize_pairs(pairs)))
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `normalize_pairs`")]
+pub use self::normalize_pairs as of_pairs;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -117,7 +117,7 @@ impl LargeValueInliner {
         self.places.iter().filter_map(elsewhere).collect()
     }
 
-    /// Returns the buffer to append a fetched value to. Call [`Filling::filled`] afterward to record its column.
+    /// Returns the buffer to append a fetched value to. Call [`LargeValueInliner::filled`] afterward to record its column.
     pub fn bytes(&mut self) -> &mut Vec<u8> {
         &mut self.bytes
     }
@@ -146,6 +146,16 @@ impl LargeValueInliner {
         self.bytes
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `LargeValueInliner`")]
+pub use self::LargeValueInliner as Filling;
+#[deprecated(since = "0.3.0", note = "renamed to `LargeValueLocation`")]
+pub use self::LargeValueLocation as Place;
+#[deprecated(since = "0.3.0", note = "renamed to `POINTER_BYTES`")]
+pub use self::POINTER_BYTES as PLACE;
+#[deprecated(since = "0.3.0", note = "renamed to `large_columns`")]
+pub use self::large_columns as places;
 
 #[cfg(test)]
 mod tests {

@@ -96,3 +96,7 @@ pub use regular::matches;
 pub use text::{coerce_length, decode_text, encode_text, text_of};
 pub use textsearch::{TsQuery, TsVector};
 pub use types::{SqlType, TypeClass, oids};
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `GrantedPrivilege`")]
+pub use self::GrantedPrivilege as RightGiven;

@@ -32,6 +32,10 @@ pub(crate) fn parse(text: &str) -> SqlResult<Datum> {
     halves.map(|(high, low)| lsn(high << 32 | low)).ok_or_else(|| SqlError::invalid_text("pg_lsn", text))
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `lsn_from_stored`")]
+pub use self::lsn_from_stored as place;
+
 #[cfg(test)]
 mod tests {
     use super::*;

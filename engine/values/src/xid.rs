@@ -93,6 +93,10 @@ impl std::fmt::Display for PgSnapshot {
     }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `PgSnapshot`")]
+pub use self::PgSnapshot as SeenIds;
+
 #[cfg(test)]
 mod tests {
     use super::*;

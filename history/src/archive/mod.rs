@@ -140,3 +140,9 @@ pub(crate) const MAX_CONCURRENT_REQUESTS: usize = 32;
 
 /// The size in bytes of every part of a multipart upload except the last.
 pub const PART: usize = 8 * 1024 * 1024;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `create_uniquely_named`")]
+pub use self::create_uniquely_named as create_own;
+#[deprecated(since = "0.3.0", note = "renamed to `probe`")]
+pub use self::probe as ask;

@@ -5,7 +5,7 @@ use sextant_redo::{Geometry, Origin, Segments};
 
 use super::document::{self, DocumentFault};
 
-/// The format version of [`About`] that this build writes, and the only one that it reads.
+/// The format version of [`VolumeDescription`] that this build writes, and the only one that it reads.
 pub const ABOUT_FORMAT: u32 = 1;
 
 /// The archived description of a volume: its name, layout, retention window and origin.

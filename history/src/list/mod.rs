@@ -247,6 +247,12 @@ impl List {
     }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `SweepProgress`")]
+pub use self::SweepProgress as Sweeping;
+#[deprecated(since = "0.3.0", note = "renamed to `VolumeDescription`")]
+pub use self::VolumeDescription as About;
+
 #[cfg(test)]
 mod tests {
     use super::*;

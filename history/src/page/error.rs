@@ -60,14 +60,14 @@ pub enum PageHistoryError {
         point: Lsn,
         source: ReadError,
     },
-    /// Like [`PastError::Read`], but during a scan of all pages.
+    /// Like [`PageHistoryError::Read`], but during a scan of all pages.
     #[error("pages as of {point:?} cannot be read: {source}")]
     Scan {
         /// The requested LSN.
         point: Lsn,
         source: ReadError,
     },
-    /// Like [`PastError::Broken`], but during a scan of all pages.
+    /// Like [`PageHistoryError::Broken`], but during a scan of all pages.
     #[error("{page:?} as of {point:?} cannot be reconstructed from the group's runs: {source}")]
     Unfit {
         page: PageId,

@@ -98,7 +98,7 @@ impl std::fmt::Debug for GroupHistory<'_> {
 
 impl<'a> GroupHistory<'a> {
     /// Creates a reader based on `list`. The runs that it names may be deleted an hour after the next list is published: see
-    /// [`PastError::is_stale`].
+    /// [`PageHistoryError::is_stale`].
     #[must_use]
     pub fn new(archive: &'a dyn Archive, group: Group, list: List, beginning: LogOrigin) -> Self {
         GroupHistory {
@@ -305,3 +305,9 @@ impl<'a> GroupHistory<'a> {
 
 #[cfg(test)]
 mod tests;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `LogOrigin`")]
+pub use self::LogOrigin as Beginning;
+#[deprecated(since = "0.3.0", note = "renamed to `PageHistoryError`")]
+pub use self::PageHistoryError as PastError;

@@ -59,6 +59,16 @@ pub fn retain(list: &List, needs: &RetentionPolicy) -> List {
     kept
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `RetentionMark`")]
+pub use self::RetentionMark as Kept;
+#[deprecated(since = "0.3.0", note = "renamed to `RetentionPolicy`")]
+pub use self::RetentionPolicy as Needs;
+#[deprecated(since = "0.3.0", note = "renamed to `retained_lists`")]
+pub use self::retained_lists as lists_that_stay;
+#[deprecated(since = "0.3.0", note = "renamed to `retention_marks`")]
+pub use self::retention_marks as kept;
+
 #[cfg(test)]
 mod tests {
     use sextant_redo::NodeId;

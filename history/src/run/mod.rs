@@ -53,3 +53,9 @@ pub(crate) const EMPTY_RUN: u64 = (RUN_HEADER + tables::TRAILER) as u64;
 
 #[cfg(test)]
 mod tests;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `MergeStep`")]
+pub use self::MergeStep as Next;
+#[deprecated(since = "0.3.0", note = "renamed to `ReadRequest`")]
+pub use self::ReadRequest as Wanted;

@@ -9,9 +9,9 @@ use std::sync::atomic::AtomicU16;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use sextant_node::inside::{self, ReadHalf, WriteHalf};
+use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
 use sextant_node::net::FrameReader;
-use sextant_node::{BoxFuture, statement};
+use sextant_node::{BoxFuture, cluster_transport, statement};
 use sextant_redo::statement::request_id;
 use sextant_redo::{Feature, Level, NodeId, VolumeId, frame};
 use tokio::io::AsyncWriteExt;
@@ -288,8 +288,9 @@ fn encode(request: &Request) -> Result<Message> {
 
 impl Connection {
     async fn open(addr: SocketAddr) -> Result<Connection, String> {
-        let stream =
-            inside::connect_within(addr, CONNECT_TIMEOUT).await.map_err(|error| error.to_string())?;
+        let stream = cluster_transport::connect_within(addr, CONNECT_TIMEOUT)
+            .await
+            .map_err(|error| error.to_string())?;
         let (reader, writer) = stream.into_split();
         Ok(Connection {
             addr,

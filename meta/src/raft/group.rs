@@ -29,7 +29,7 @@ use crate::{MetaError, Result};
 /// The leader sends a heartbeat after this many probes of its scheduling: every 100 ms.
 const HEARTBEAT_PROBES: u32 = 2;
 /// The timeout for a heartbeat's reply, in milliseconds. openraft derives it from its heartbeat interval, so that interval is set
-/// to this value and [`Group::keep_time`] sends more frequent heartbeats.
+/// to this value and [`Group::run_timers`] sends more frequent heartbeats.
 const HEARTBEAT_LIMIT_MS: u64 = 500;
 /// The minimum election timeout: six heartbeats, so that a loaded machine does not cause spurious elections.
 const ELECTION_MS_MIN: u64 = 600;
@@ -173,7 +173,7 @@ impl Group {
         self.others_know(level, None)
     }
 
-    /// Like `members_know`, but ignores the member `excused`. If that member returns with an older build, nothing is sent to it.
+    /// Like `check_members_support`, but ignores the member `excused`. If that member returns with an older build, nothing is sent to it.
     fn others_know(&self, level: Level, excused: Option<u64>) -> Result<(), String> {
         if Level::OURS < level {
             return Err(format!("metadata member {} runs a build that knows level {}", self.id, Level::OURS));

@@ -3,7 +3,7 @@
 //!
 //! - [`super::Group::propose`] appends a command only once the cluster's level is high enough.
 //! - A connection to a member starts with a request for its level, which every build answers ([`super::network`]).
-//! - The file is marked with the required level before anything newer is written to it ([`super::disk::Disk::require`]).
+//! - The file is marked with the required level before anything newer is written to it ([`super::disk::Disk::require_level`]).
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -7,9 +7,10 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
-use sextant_node::inside::{ReadHalf, Stream, WriteHalf};
+use sextant_node::cluster_transport::{ReadHalf, Stream, WriteHalf};
 use sextant_node::net::FrameReader;
-use sextant_redo::frame::{self, Frame};
+use sextant_redo::frame;
+use sextant_redo::frame::Frame;
 use tokio::io::AsyncWriteExt;
 use tokio::time::Instant;
 
@@ -85,7 +86,7 @@ impl Link {
 
 #[cfg(test)]
 mod tests {
-    use sextant_node::inside;
+    use sextant_node::cluster_transport;
     use tokio::net::TcpListener;
     use tokio::time::timeout;
 
@@ -95,7 +96,7 @@ mod tests {
     async fn a_cancelled_call_leaves_the_connection_usable() {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let addr = listener.local_addr().expect("bound");
-        let mut link = Link::new(addr, inside::connect(addr).await.expect("connected"));
+        let mut link = Link::new(addr, cluster_transport::connect(addr).await.expect("connected"));
         let (read, mut write) = listener.accept().await.expect("accepted").0.into_split();
         // The peer is not reading yet, so the second call is cancelled in the middle of sending.
         for bulk in [Vec::new(), vec![7; 32 << 20]] {

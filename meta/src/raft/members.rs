@@ -1,4 +1,4 @@
-//! The membership of the Raft group: the members, their replication lag, and the steps that change them ([`crate::regroup`]).
+//! The membership of the Raft group: the members, their replication lag, and the steps that change them ([`crate::reconfiguration`]).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -8,7 +8,7 @@ use openraft::{BasicNode, ChangeMembers};
 
 use super::Group;
 use super::group::WAIT;
-use crate::regroup::{MembershipStatus, Step};
+use crate::reconfiguration::{MembershipStatus, Step};
 use crate::{MetaError, Result};
 
 /// A member counts as alive for this long after its last reply.
@@ -43,7 +43,7 @@ impl Group {
         metrics.membership_config.nodes().filter_map(member).collect()
     }
 
-    /// Returns the group's current membership in the form that [`crate::regroup`] needs.
+    /// Returns the group's current membership in the form that [`crate::reconfiguration`] needs.
     pub(crate) fn membership_status(&self) -> MembershipStatus {
         let members = self.members();
         let those = |wanted: &dyn Fn(u64, &RaftMember) -> bool| {
@@ -65,7 +65,7 @@ impl Group {
         }
     }
 
-    /// Performs one step of a membership change. [`Step::Settle`] is left to the state machine.
+    /// Performs one step of a membership change. [`Step::RecordComplete`] is left to the state machine.
     pub(crate) async fn take_step(&self, step: Step) -> Result<()> {
         // `retain` is false for removals, so that a removed voter does not stay on as a learner.
         let (change, retain) = match step {
@@ -78,7 +78,8 @@ impl Group {
                 (ChangeMembers::AddNodes(BTreeMap::from([(id, BasicNode::new(addr))])), true)
             }
             Step::PromoteToVoter { new, old } => {
-                let voters = crate::regroup::voters_after(&self.membership_status().voters, Some(new), old);
+                let voters =
+                    crate::reconfiguration::voters_after(&self.membership_status().voters, Some(new), old);
                 (ChangeMembers::ReplaceAllVoters(voters), false)
             }
             Step::Drop(id) if self.membership_status().voters.contains(&id) => {

@@ -20,7 +20,7 @@ use openraft::raft::{
 use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sextant_node::inside;
+use sextant_node::cluster_transport;
 use sextant_redo::{Level, frame};
 use tokio::task::JoinHandle;
 
@@ -221,7 +221,7 @@ impl Peer {
                 )));
             };
             self.connection = Some(Connection::Opening(tokio::spawn(async move {
-                let stream = inside::connect_within(addr, STALLED).await;
+                let stream = cluster_transport::connect_within(addr, STALLED).await;
                 stream.map(|stream| Link::new(addr, stream)).map_err(|error| error.to_string())
             })));
         }

@@ -6,11 +6,12 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use sextant_node::inside::{self, ReadHalf, WriteHalf};
+use sextant_node::cluster_transport;
+use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
 use sextant_node::logging::LONG;
 use sextant_node::net::{Accepted, Acceptor, FrameReader, NetError};
-use sextant_redo::frame::{self, Frame};
-use sextant_redo::{Feature, StatementId};
+use sextant_redo::frame::Frame;
+use sextant_redo::{Feature, StatementId, frame};
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
@@ -92,7 +93,7 @@ impl Connection {
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%peer, %error, "no TCP_NODELAY");
         }
-        let end = match inside::accept(stream).await {
+        let end = match cluster_transport::accept(stream).await {
             Ok(stream) => {
                 let (reader, writer) = stream.into_split();
                 let reader = FrameReader::new(reader);

@@ -1,5 +1,5 @@
 //! The leader's handling of metadata membership changes: an operator's request is validated, recorded, and then carried out step
-//! by step ([`crate::regroup`]). Also covers how a member reports a new address and learns that it was removed.
+//! by step ([`crate::reconfiguration`]). Also covers how a member reports a new address and learns that it was removed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -10,9 +10,9 @@ use tokio::time::timeout;
 use super::Member;
 use crate::api::{Hello, Reply};
 use crate::raft::{Group, RaftMember};
-use crate::regroup::{self, Step, tolerated_failures, voters_after};
+use crate::reconfiguration::{Step, tolerated_failures, voters_after};
 use crate::state::{Command, removed_member_message};
-use crate::{MemberChange, MembersPlan, MetaError, Result};
+use crate::{MemberChange, MembersPlan, MetaError, Result, reconfiguration};
 
 /// The timeout for a joining member to identify itself.
 const ANSWER: Duration = Duration::from_secs(2);
@@ -91,7 +91,9 @@ impl Member {
     /// Performs the next step of a pending membership change.
     pub(super) async fn advance_membership_change(&self, group: &Group) {
         let grouped = group.membership_status();
-        let Some(step) = self.store.read(|state| regroup::next_step(&state.roster, &grouped)) else { return };
+        let Some(step) = self.store.read(|state| reconfiguration::next_step(&state.roster, &grouped)) else {
+            return;
+        };
         let done = match step {
             Step::RecordComplete => {
                 let members = group.members().into_keys().collect();
@@ -157,7 +159,7 @@ impl Member {
 /// Computes the effect of a membership change. Fails if the group would lose its quorum, or if the member to remove is unknown.
 fn plan(
     members: &BTreeMap<u64, RaftMember>,
-    grouped: &regroup::MembershipStatus,
+    grouped: &reconfiguration::MembershipStatus,
     change: &MemberChange,
 ) -> Result<MembersPlan> {
     let (new, old) = match change {
@@ -193,12 +195,12 @@ fn plan(
 mod tests {
     use super::*;
 
-    fn group(alive: &[u64]) -> (BTreeMap<u64, RaftMember>, regroup::MembershipStatus) {
+    fn group(alive: &[u64]) -> (BTreeMap<u64, RaftMember>, reconfiguration::MembershipStatus) {
         let member = RaftMember { addr: ([10, 0, 0, 1], 5451).into(), is_voter: true, lag_entries: Some(0) };
-        let grouped = regroup::MembershipStatus {
+        let grouped = reconfiguration::MembershipStatus {
             voters: [1, 2, 3].into(),
             alive: alive.iter().copied().collect(),
-            ..regroup::MembershipStatus::default()
+            ..reconfiguration::MembershipStatus::default()
         };
         ([1, 2, 3].map(|id| (id, member)).into(), grouped)
     }

@@ -66,7 +66,7 @@ impl MetaState {
         )))
     }
 
-    /// Like [`MetaState::create_kept`], but creates a branch of `origin`.
+    /// Like [`MetaState::create_with_encryption`], but creates a branch of `origin`.
     pub(super) fn create_branch(
         &mut self,
         id: VolumeId,

@@ -40,7 +40,7 @@ impl MetaState {
         }
     }
 
-    /// Like [`MetaState::create_kept`], but creates a follower of an upstream volume.
+    /// Like [`MetaState::create_with_encryption`], but creates a follower of an upstream volume.
     pub(super) fn create_follower(
         &mut self,
         id: VolumeId,

@@ -1,4 +1,4 @@
-//! The requested membership of the metadata group. [`crate::regroup`] brings the Raft group in line with it.
+//! The requested membership of the metadata group. [`crate::reconfiguration`] brings the Raft group in line with it.
 //!
 //! Invariants:
 //! - Only one change is in progress at a time.

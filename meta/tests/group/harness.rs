@@ -135,7 +135,7 @@ impl Cluster {
         MetaClient::new(self.peers.values().copied().collect()).with_deadline(LIMIT)
     }
 
-    /// Registers two nodes in each zone, and sends their heartbeats until the returned `Beats` is dropped.
+    /// Registers two nodes in each zone, and sends their heartbeats until the returned `HeartbeatTask` is dropped.
     pub(crate) async fn with_nodes(&self) -> (ClusterId, Vec<NodeId>, HeartbeatTask) {
         let client = self.client();
         let mut ids = Vec::new();

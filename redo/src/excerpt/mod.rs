@@ -62,7 +62,7 @@ pub struct FilteredPage {
 }
 
 impl FilteredPage {
-    /// Decodes the output of [`Cutter::cut`].
+    /// Decodes the output of [`PageFilter::cut`].
     pub fn decode(bytes: &Bytes) -> Result<FilteredPage, DecodeError> {
         let mut r = Reader::new(bytes);
         let (lsn, root, ids) = (Lsn(r.u64()?), PageId(r.u64()?), r.u64()?..r.u64()?);
@@ -107,3 +107,11 @@ impl FilteredPage {
         Ok(())
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FilteredPage`")]
+pub use self::FilteredPage as Excerpt;
+#[deprecated(since = "0.3.0", note = "renamed to `PageFilter`")]
+pub use self::PageFilter as Cutter;
+#[deprecated(since = "0.3.0", note = "renamed to `Predicate`")]
+pub use self::Predicate as Test;

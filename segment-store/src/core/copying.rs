@@ -8,7 +8,7 @@
 //! Invariants:
 //! - Nothing at or below the copy point can become void, because it was declared durable. A copy therefore continues across
 //!   epochs.
-//! - Progress ([`Copied`]) is recorded only after a durable checkpoint that includes the copied images. After a crash the segment
+//! - Progress ([`CopyProgress`]) is recorded only after a durable checkpoint that includes the copied images. After a crash the segment
 //!   has either its old state or a copy that resumes from the last recorded progress.
 //! - Once the copy is complete, the segment's PGMRPL is at or above every image, so no read can see a page that is too new.
 

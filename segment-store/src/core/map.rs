@@ -6,7 +6,7 @@
 //! - A block on disk is never overwritten. A modified block goes to a new slot, and the checkpoint records its checksum, so a
 //!   lost, misdirected or torn write is detected when the block is read.
 //! - A modified block (`dirty`) is not evicted until it has been written.
-//! - This module does no I/O. When a block is not cached, [`Looked::InBlock`] names the block that the caller must read.
+//! - This module does no I/O. When a block is not cached, [`MapLookup::InBlock`] names the block that the caller must read.
 //!
 //! ```text
 //! 0..4    magic "SXM1"

@@ -38,3 +38,17 @@ pub use written::WrittenLog;
 
 #[cfg(test)]
 mod tests;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `BatchTruncation`")]
+pub use self::BatchTruncation as Cut;
+#[deprecated(since = "0.3.0", note = "renamed to `CopyProgress`")]
+pub use self::CopyProgress as Copied;
+#[deprecated(since = "0.3.0", note = "renamed to `CopyRequest`")]
+pub use self::CopyRequest as CopyWanted;
+#[deprecated(since = "0.3.0", note = "renamed to `LogReadLimit`")]
+pub use self::LogReadLimit as Wanted;
+#[deprecated(since = "0.3.0", note = "renamed to `MapLookup`")]
+pub use self::MapLookup as Looked;
+#[deprecated(since = "0.3.0", note = "renamed to `records_up_to`")]
+pub use self::records_up_to as up_to;

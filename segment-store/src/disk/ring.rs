@@ -41,7 +41,7 @@ pub(super) enum SubmitTiming {
 
 /// The file and memory that an operation works on.
 pub(super) struct IoTarget {
-    /// The file descriptor, or the registered file's index if [`Subject::flags`] has `FIXED_FILE`.
+    /// The file descriptor, or the registered file's index if [`IoTarget::flags`] has `FIXED_FILE`.
     pub(super) fd: types::Fd,
     flags: squeue::Flags,
     pub(super) memory: *mut u8,

@@ -10,14 +10,15 @@
 use std::collections::BTreeMap;
 
 use sextant_history::archive::{Archive, create_uniquely_named};
-use sextant_history::list::{self, List, Newest, RunInfo};
+use sextant_history::list;
+use sextant_history::list::{List, Newest, RunInfo};
 use sextant_history::name::{Group, ObjectName};
 use sextant_history::run::{ReadError, Run, RunBuilder, RunId, SealTimes};
 use sextant_redo::{Lsn, PageId, PgId, SegmentId};
 
 use super::Archiver;
-use super::desk::{ArchiveWriter, HistoryError, RunLog};
-use super::duty::ListSummary;
+use super::archive_schedule::ListSummary;
+use super::archive_writer::{ArchiveWriter, HistoryError, RunLog};
 use crate::metrics::METRICS;
 
 /// The number of chunks verified per request: at most 4 MiB.

@@ -8,12 +8,11 @@ use bytes::Bytes;
 use sextant_redo::wire::SegmentError;
 use sextant_redo::{Lsn, PAGE_SIZE, Page, PageId, SegmentId};
 
+use super::archive_schedule::{ListSummary, RUN_BYTES};
+use super::archive_writer::{HistoryError, RunLog, Swept};
+use super::{Archiver, archivable, archivable_lsn};
 use crate::core::{BLOCK_PAGES, StoredBatch};
 use crate::log::NodeLog;
-
-use super::desk::{HistoryError, RunLog, Swept};
-use super::duty::{ListSummary, RUN_BYTES};
-use super::{Archiver, archivable, archivable_lsn};
 
 /// Bytes of log read under one pin, which blocks the reuse of freed space meanwhile.
 const PART_BYTES: u64 = 1 << 20;

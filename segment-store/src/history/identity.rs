@@ -2,15 +2,16 @@
 //! not mistake an empty mount point for a new archive, even after a restart.
 
 use std::cell::Cell;
-use std::fs::{self, File};
-use std::io::{self, Write};
+use std::fs::File;
+use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use sextant_history::archive::Archive;
 use sextant_history::marker::{Marker, identify};
 use sextant_redo::ClusterId;
 
-use super::desk::HistoryError;
+use super::archive_writer::HistoryError;
 
 /// The marker file, with two lines: the marker and the archive's address. If the configured address differs, the marker is
 /// ignored.

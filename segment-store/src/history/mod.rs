@@ -22,15 +22,15 @@
 //! Segments learn the archived LSN from the archive itself and do not store it locally. After a restart, all log is retained until
 //! the newest list has been read.
 
+mod archive_schedule;
+mod archive_worker;
+mod archive_writer;
 mod audit;
-mod clerk;
-mod desk;
-mod duty;
 mod gather;
 mod hold;
 mod identity;
-mod past;
 mod report;
+mod retention_policy;
 #[cfg(test)]
 mod tests;
 
@@ -40,7 +40,14 @@ use std::hash::{BuildHasher, Hasher, RandomState};
 use std::rc::Rc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use sextant_history::archive::{self, Archive, ArchiveError};
+use archive_schedule::{ArchiveSchedule, ArchiveStep, Backlog, ListSummary, RUN_BYTES, SMALL_BACKLOG_BYTES};
+use archive_worker::ArchiveWorker;
+use archive_writer::{ArchiveWriter, HistoryError, Opener};
+pub(crate) use hold::ArchiveHold;
+use identity::Identity;
+use report::Report;
+use sextant_history::archive;
+use sextant_history::archive::{Archive, ArchiveError};
 use sextant_history::list::VolumeDescription;
 use sextant_meta::MetaClient;
 use sextant_node::disk_space;
@@ -52,14 +59,6 @@ use crate::node::Node;
 use crate::outage::Outage;
 use crate::peers::{Peers, TcpPeers};
 use crate::{NodeError, SegmentConfig};
-
-use clerk::ArchiveWorker;
-use desk::{ArchiveWriter, HistoryError, Opener};
-use duty::{ArchiveSchedule, ArchiveStep, Backlog, ListSummary, RUN_BYTES, SMALL_BACKLOG_BYTES};
-use identity::Identity;
-use report::Report;
-
-pub(crate) use hold::ArchiveHold;
 
 /// The interval between checks of all segments.
 const LOOK: Duration = Duration::from_secs(1);
@@ -124,7 +123,7 @@ pub fn start_archiver(node: &Rc<Node>, keeping: ArchiverSetup) {
     let ArchiverSetup { archive, clock, random, hold_bytes, describe } = keeping;
     let of = (node.identity.cluster, node.identity.node);
     let desk = ArchiveWriter::new(of, Box::new(move || Ok(archive.clone())), clock, random);
-    let describe = move |volume| describe(volume).map(past::Described::from);
+    let describe = move |volume| describe(volume).map(retention_policy::Described::from);
     let desk = desk.with_describer(Box::new(move |volume| Box::pin(std::future::ready(describe(volume)))));
     let clerk = ArchiveWorker::start_on_node_thread(&*node.context.host, Rc::new(desk));
     Archiver::start(node, clerk, Options::holding(hold_bytes));
@@ -144,14 +143,18 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>
     let (meta, hours) = (MetaClient::new(config.meta.clone()), config.history_hours);
     let may_be_encrypted = node.context.disk.is_encrypted();
     let identity = Identity::load(&config.data, &address).map_err(NodeError::Runtime)?;
-    node.context.host.spawn(Box::pin(past::adopt_branches(meta.clone(), may_be_encrypted)));
+    node.context.host.spawn(Box::pin(retention_policy::adopt_branches(meta.clone(), may_be_encrypted)));
     // The archive thread has its own runtime, so it needs its own connections.
     let meta = MetaClient::new(config.meta.clone());
     let desk = move || {
         let desk =
             ArchiveWriter::new(of, opener(address), Box::new(unix_time), random).with_identity(identity);
-        let desk = desk.with_describer(past::describer(meta.clone(), hours));
-        if may_be_encrypted { desk.with_encryption_lookup(past::encryption_lookup(meta)) } else { desk }
+        let desk = desk.with_describer(retention_policy::describer(meta.clone(), hours));
+        if may_be_encrypted {
+            desk.with_encryption_lookup(retention_policy::encryption_lookup(meta))
+        } else {
+            desk
+        }
     };
     let clerk = ArchiveWorker::start(desk).map_err(NodeError::Runtime)?;
     let data = config.data.clone();
@@ -466,3 +469,9 @@ async fn watch_space(node: Rc<Node>, has_room: Box<dyn Fn() -> bool>) {
         node.context.host.sleep(LOOK).await;
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `ArchiverSetup`")]
+pub use self::ArchiverSetup as Keeping;
+#[deprecated(since = "0.3.0", note = "renamed to `start_archiver`")]
+pub use self::start_archiver as keep;

@@ -13,8 +13,8 @@ use sextant_history::survey::{refused_by, verify};
 use sextant_history::volume::VolumeHistory;
 use sextant_redo::{Geometry, Lsn, NodeId, PageId, PgId, SegmentId, Segments};
 
-use super::clerk::ArchiveWorker;
-use super::desk::{ArchiveWriter, RunLog};
+use super::archive_worker::ArchiveWorker;
+use super::archive_writer::{ArchiveWriter, RunLog};
 use super::identity::Identity;
 use super::{Archiver, ArchiverSetup, Options, start_archiver};
 use crate::NodeError;

@@ -8,11 +8,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_meta::MetaClient;
-use sextant_node::inside::{self, ReadHalf, WriteHalf};
+use sextant_node::cluster_transport;
+use sextant_node::cluster_transport::{ReadHalf, WriteHalf};
 use sextant_node::net::FrameReader;
-use sextant_redo::frame;
 use sextant_redo::wire::{PeerKind, Reply, Request};
-use sextant_redo::{ClusterId, MembershipEpoch, NodeId, SegmentId, VolumeId};
+use sextant_redo::{ClusterId, MembershipEpoch, NodeId, SegmentId, VolumeId, frame};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::{Mutex, Notify, oneshot};
 use tokio::task::{AbortHandle, spawn_local};
@@ -165,7 +165,8 @@ impl Link {
 }
 
 async fn connect(cluster: ClusterId, node: NodeId, addr: SocketAddr) -> Result<Link, String> {
-    let stream = inside::connect_within(addr, CALL_TIMEOUT).await.map_err(|error| error.to_string())?;
+    let stream =
+        cluster_transport::connect_within(addr, CALL_TIMEOUT).await.map_err(|error| error.to_string())?;
     let (read, write) = stream.into_split();
     let calls = Rc::new(Calls::default());
     let reader = spawn_local(read_replies(FrameReader::new(read), calls.clone())).abort_handle();

@@ -5,18 +5,18 @@ use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
-use sextant_node::inside::{self, ReadHalf, Stream};
+use sextant_node::cluster_transport;
+use sextant_node::cluster_transport::{ReadHalf, Stream};
 use sextant_node::net::{FrameReader, NetError};
 use sextant_redo::frame::Frame;
 use sextant_redo::wire::{Reply, Request, SegmentError};
 use tokio::net::TcpStream;
 use tokio::time::Instant;
 
+use super::{Outbox, ReplySink};
 use crate::core::Ticket;
 use crate::metrics::METRICS;
 use crate::node::Node;
-
-use super::{Outbox, ReplySink};
 
 /// The number of bytes to process from one connection before yielding to other tasks.
 const TURN_BYTES: usize = 64 * 1024;
@@ -50,7 +50,7 @@ pub(super) async fn run(node: Rc<Node>, id: u64, stream: TcpStream, peer: Socket
     let _ = stream.set_nodelay(true);
     METRICS.connections.inc();
     let hello_until = Instant::now() + HELLO_TIMEOUT;
-    let ended = match inside::accept(stream).await {
+    let ended = match cluster_transport::accept(stream).await {
         Ok(stream) => serve(&node, id, stream, hello_until).await,
         Err(error) => Err(error.into()),
     };

@@ -6,10 +6,11 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
-use std::io::{self, IoSlice};
+use std::io;
+use std::io::IoSlice;
 
 use bytes::{Buf, Bytes};
-use sextant_node::inside::WriteHalf;
+use sextant_node::cluster_transport::WriteHalf;
 use sextant_redo::frame;
 use sextant_redo::wire::{PageResult, Reply};
 use tokio::sync::Notify;

@@ -34,3 +34,7 @@ pub mod storm;
 
 pub use report::Report;
 pub use run::{Extras, FireConfig, FireError, Limit, run, run_with};
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FireConfig`")]
+pub use self::FireConfig as Wish;

@@ -266,6 +266,14 @@ impl fmt::Display for InjectedFault {
     }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `InjectedFault`")]
+pub use self::InjectedFault as Strike;
+#[deprecated(since = "0.3.0", note = "renamed to `PlannedFault`")]
+pub use self::PlannedFault as Drawn;
+#[deprecated(since = "0.3.0", note = "renamed to `initial_faults`")]
+pub use self::initial_faults as opening;
+
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;

@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use sextant_node::{inside, shutdown};
+use sextant_node::{cluster_transport, shutdown};
 use sextant_sim::rng::Rng;
 use tempfile::TempDir;
 
 use crate::backups::Operator;
-use crate::bank::{self, Load, LoadConfig, Outcome};
+use crate::bank;
+use crate::bank::{Load, LoadConfig, Outcome};
 use crate::cluster::{Cluster, SMALL_DISK_BYTES};
 use crate::disk::SmallDisk;
 use crate::plan::{Plan, initial_faults};
@@ -147,7 +148,8 @@ fn certificate(sextant: &Path, folder: &Path) -> std::io::Result<PathBuf> {
             return Err(std::io::Error::other(String::from_utf8_lossy(&made.stderr).into_owned()));
         }
     }
-    inside::start(&authority.join("all"), inside::Mode::Require).map_err(std::io::Error::other)?;
+    cluster_transport::start(&authority.join("all"), cluster_transport::Mode::Require)
+        .map_err(std::io::Error::other)?;
     Ok(authority.join("all"))
 }
 
@@ -325,3 +327,7 @@ pub(crate) fn read_from_start(mut file: std::fs::File) -> std::io::Result<String
     file.read_to_string(&mut text)?;
     Ok(text)
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FireConfig`")]
+pub use self::FireConfig as Wish;

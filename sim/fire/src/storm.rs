@@ -322,3 +322,7 @@ impl<'a> FaultInjector<'a> {
         self.pace.expect_commits(self.impaired.nodes_down() <= IMPAIRED_MAX);
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FaultInjector`")]
+pub use self::FaultInjector as Storm;

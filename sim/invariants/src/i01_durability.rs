@@ -64,6 +64,12 @@ pub fn durable_log_is_on_quorum(pg: PgId, vdl: Lsn, next: Option<Lsn>, copies: &
     })
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `copy_keeps_acked_log`")]
+pub use self::copy_keeps_acked_log as copy_keeps_its_word;
+#[deprecated(since = "0.3.0", note = "renamed to `durable_log_is_on_quorum`")]
+pub use self::durable_log_is_on_quorum as nothing_durable_is_rare;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,7 +1,7 @@
 //! I3, fencing: only one epoch can write to a volume, and nothing in a truncated range is ever visible. Source: P18 section 2.4,
 //! "changes the locks on the door". The page read check (I4) verifies that truncated records are invisible.
 //!
-//! On a live cluster, [`copies_know_one_opening`] checks the `Status` responses of a group's copies.
+//! On a live cluster, [`copies_agree_on_truncations`] checks the `Status` responses of a group's copies.
 
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{Lsn, NodeId, VolumeEpoch};
@@ -57,6 +57,10 @@ pub fn copies_agree_on_truncations(granted: VolumeEpoch, copies: &[(NodeId, Segm
     }
     Ok(())
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `copies_agree_on_truncations`")]
+pub use self::copies_agree_on_truncations as copies_know_one_opening;
 
 #[cfg(test)]
 mod tests {

@@ -48,6 +48,10 @@ pub fn tails_spare_full_segments(
     Ok(())
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `read_refusal_is_transient`")]
+pub use self::read_refusal_is_transient as refusal_passes;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -63,6 +63,14 @@ pub fn replicas_are_equal(equal: bool) -> Checked {
     check("I10", equal, || "two replicas that applied the same log differ".to_owned())
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `EpochOperation`")]
+pub use self::EpochOperation as Asked;
+#[deprecated(since = "0.3.0", note = "renamed to `ObservedEpoch`")]
+pub use self::ObservedEpoch as Said;
+#[deprecated(since = "0.3.0", note = "renamed to `consistent_with_earlier`")]
+pub use self::consistent_with_earlier as fits;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -41,6 +41,10 @@ pub fn log_fits(id: PageId, error: &ApplyError) -> Checked {
     check("I13", false, || format!("cannot apply the log to {id:?} in a replica's cache: {error}"))
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `replica_vdl_is_valid`")]
+pub use self::replica_vdl_is_valid as told_what_is_durable;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -41,3 +41,11 @@ pub fn archiver_continues_from_newest_list(number: u64, newest: u64) -> Checked 
         )
     })
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `archived_page_matches_log`")]
+pub use self::archived_page_matches_log as page_was_so;
+#[deprecated(since = "0.3.0", note = "renamed to `archived_point_is_readable`")]
+pub use self::archived_point_is_readable as point_is_there;
+#[deprecated(since = "0.3.0", note = "renamed to `archiver_continues_from_newest_list`")]
+pub use self::archiver_continues_from_newest_list as keeper_goes_on_from_the_newest;

@@ -60,3 +60,9 @@ pub fn origin_is_kept(point: Lsn, error: Option<String>) -> Checked {
 pub fn writer_has_its_name(wanted: &str, granted: &str) -> Checked {
     check("I15", wanted == granted, || format!("a writer of \"{wanted}\" serves the volume \"{granted}\""))
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `logged_image_matches_origin`")]
+pub use self::logged_image_matches_origin as origin_is_told;
+#[deprecated(since = "0.3.0", note = "renamed to `page_matches_origin`")]
+pub use self::page_matches_origin as page_is_its_origins;

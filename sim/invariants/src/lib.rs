@@ -4,9 +4,9 @@
 //!
 //! | check | input |
 //! | --- | --- |
-//! | [`i01_durability::nothing_durable_is_rare`] | the copies of a group, polled after the writer reported its VDL |
+//! | [`i01_durability::durable_log_is_on_quorum`] | the copies of a group, polled after the writer reported its VDL |
 //! | [`i02_points::copy_advances`] | two successive responses of one copy |
-//! | [`i03_fencing::copies_know_one_opening`] | the copies of a group, and the latest granted epoch |
+//! | [`i03_fencing::copies_agree_on_truncations`] | the copies of a group, and the latest granted epoch |
 //! | [`i05_convergence::copy_has_caught_up`] | a copy, some time after another copy was polled |
 //! | [`i05_convergence::copies_are_equal`], [`i05_convergence::pages_are_equal`] | the copies of an idle group |
 //! | [`i06_no_lie::page_is_sealed`] | a page that was served |

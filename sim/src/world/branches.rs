@@ -6,8 +6,8 @@ use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::region::{RegionChange, Upstream};
 use sextant_redo::{Copying, Lsn, PgId, SegmentId, VolumeId};
 
-use super::line::{BranchBase, VolumeRecord};
 use super::phases::Phase;
+use super::volume_record::{BranchBase, VolumeRecord};
 use super::{Failure, Run, World};
 use crate::archive::expect_ready;
 use crate::invariants::{Checked, Violation};

@@ -9,7 +9,7 @@
 //! | `replicas` | read replicas and their log streams |
 //! | `faults` | the kinds of faults, their limits, and ending them |
 //! | `checks` | checking writer events against the model and invariants |
-//! | `line` | the record of each volume |
+//! | `volume_record` | the record of each volume |
 //! | `history` | driving the archive |
 //! | `past` | checking archived pages against the model |
 //! | `branches` | the operator's restores, clones, rewinds and followers |
@@ -21,7 +21,6 @@ mod branches;
 mod checks;
 mod faults;
 mod history;
-mod line;
 mod links;
 mod network;
 mod nodes;
@@ -30,17 +29,25 @@ mod phases;
 mod replace;
 mod replicas;
 mod stage;
+mod volume_record;
 mod writers;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 
+pub(crate) use branches::{BranchPoint, BranchRequest};
+use links::{Direction, Link};
+use network::{MetaCut, Network, Requester};
+use phases::Phase;
+use replicas::Following;
 use sextant_meta::MetaError;
 use sextant_meta::state::COPIES_PER_AZ;
 use sextant_redo::wire::{Reply, Request};
 use sextant_redo::{Geometry, Lsn, NodeId, VolumeId};
 use sextant_volume::follow::ToReplica;
+use stage::ScriptState;
+use volume_record::{BranchBase, VolumeRecord};
 
 use crate::archive::SimArchive;
 use crate::clock::Clock;
@@ -56,13 +63,6 @@ use crate::scenario::{Scenario, Step};
 use crate::schedule::{MS, SECOND, Schedule, Time};
 use crate::stats::Stats;
 use crate::writer::{Timer, Writer, WriterOutput};
-pub(crate) use branches::{BranchPoint, BranchRequest};
-use line::{BranchBase, VolumeRecord};
-use links::{Direction, Link};
-use network::{MetaCut, Network, Requester};
-use phases::Phase;
-use replicas::Following;
-use stage::ScriptState;
 
 /// An invariant violation and the time at which it was detected.
 #[derive(Debug, Clone)]

@@ -10,7 +10,7 @@ use sextant_redo::{Copying, Lsn, Origin, Page, PageId, PgId, VolumeId};
 
 use super::World;
 use super::history::{WINDOW_H, group, list_of};
-use super::line::{BranchBase, VolumeRecord};
+use super::volume_record::{BranchBase, VolumeRecord};
 use crate::archive::{SimArchive, expect_ready};
 use crate::invariants::{Checked, Violation, i14_history, i15_branches};
 use crate::meta::CLUSTER;

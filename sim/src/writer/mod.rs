@@ -1,5 +1,5 @@
 //! A simulated writer process: the real storage driver on a simulated machine, network and metadata service, with a client that
-//! uses the volume like an engine. It consumes events and produces [`Out`]s, which the world performs.
+//! uses the volume like an engine. It consumes events and produces [`WriterOutput`]s, which the world performs.
 //!
 //! | module | purpose |
 //! | --- | --- |

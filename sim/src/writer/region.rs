@@ -1,6 +1,6 @@
 //! The simulated writer of a follower volume. It copies pages from the source's archive, then log from the source's writer or
 //! archive, until it is promoted. It uses the driver's code to read and order log, and the engine's `append.rs` to append it. The
-//! steps mirror `engine/src/region/life.rs`, which cannot be used here because it needs sockets.
+//! steps mirror `engine/src/region/replicate.rs`, which cannot be used here because it needs sockets.
 
 #[path = "../../../engine/src/region/append.rs"]
 mod append;

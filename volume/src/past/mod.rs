@@ -179,3 +179,9 @@ impl PageSource for Past {
         Box::pin(self.page(page))
     }
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `log_after`")]
+pub use self::log_after as log_behind;
+#[deprecated(since = "0.3.0", note = "renamed to `point_in_time_store`")]
+pub use self::point_in_time_store as standing_still;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use sextant_meta::{ClusterView, VolumeInfo};
-use sextant_node::inside;
+use sextant_node::cluster_transport;
 use sextant_node::net::FrameReader;
 use sextant_redo::wire::{PeerKind, Reply, Request, SegmentState};
 use sextant_redo::{ClusterId, NodeId, PgId, VolumeId, frame};
@@ -68,7 +68,7 @@ impl Nodes {
 
     async fn ask_node(&self, node: NodeId, requests: &[Request]) -> Option<Vec<Reply>> {
         let (read, mut write) =
-            inside::connect_within(*self.addrs.get(&node)?, PATIENCE).await.ok()?.into_split();
+            cluster_transport::connect_within(*self.addrs.get(&node)?, PATIENCE).await.ok()?.into_split();
         let hello = Request::Hello { cluster: self.cluster, node, peer: PeerKind::Admin };
         let mut out = Vec::new();
         for (id, request) in (1..).zip(std::iter::once(&hello).chain(requests)) {

@@ -12,9 +12,9 @@ use tokio::time::sleep;
 use super::{Child, Event, Role, Supervisor, print_line, scrape};
 use crate::dev::layout::REPLICAS_MAX;
 use crate::instance::autoscale::POLL_INTERVAL;
-use crate::instance::autoscale::look::Watcher;
 use crate::instance::autoscale::plan::{Action, EngineSnapshot, Plan, Task};
-use crate::instance::autoscale::wish::AutoscalePolicy;
+use crate::instance::autoscale::policy::AutoscalePolicy;
+use crate::instance::autoscale::poll::Watcher;
 
 /// The volume of a development cluster.
 const VOLUME: &str = "main";

@@ -2,35 +2,37 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`wish`] | the autoscaling policy and its file |
+//! | [`policy`] | the autoscaling policy and its file |
 //! | [`demand`] | how many replicas a load needs; pure |
 //! | [`plan`] | which replicas to start and stop; pure |
-//! | [`look`] | polls the engines for their load |
+//! | [`poll`] | polls the engines for their load |
 //! | [`command`] | runs the start and stop commands |
 //! | [`run`](mod@run) | the main loop |
 //!
 //! In a `sextant dev` cluster the supervisor does the scaling, and this command only changes the policy.
 
-use std::fmt::{self, Display, Formatter};
+use std::fmt;
+use std::fmt::{Display, Formatter};
 use std::time::Duration;
 
 use clap::Args;
+use command::Command;
+use policy::{AutoscalePolicy, PolicyFileError};
 use serde::Serialize;
 
 use super::InstanceError;
 use crate::branch::moment::parse_duration_seconds;
+use crate::dev;
+use crate::dev::cluster_file::ClusterFile;
 use crate::dev::layout::REPLICAS_MAX;
-use crate::dev::{self, cluster_file::ClusterFile};
 use crate::target::{Change, TargetError};
-use command::Command;
-use wish::{AutoscalePolicy, PolicyFileError};
 
 mod command;
 mod demand;
-pub(crate) mod look;
 pub(crate) mod plan;
+pub(crate) mod policy;
+pub(crate) mod poll;
 mod run;
-pub(crate) mod wish;
 
 /// Interval between polls of the engines.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_secs(1);

@@ -18,7 +18,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::demand::Demand;
-use super::wish::AutoscalePolicy;
+use super::policy::AutoscalePolicy;
 use crate::status::problems::Since;
 
 /// Initial and maximum retry delay for an instance that failed to start. The delay doubles each time.

@@ -1,6 +1,7 @@
 //! The autoscaler's main loop: polls, plans, and runs commands concurrently.
 
-use std::fmt::{self, Display, Formatter};
+use std::fmt;
+use std::fmt::{Display, Formatter};
 use std::io::Write;
 use std::time::{Duration, Instant};
 
@@ -12,9 +13,9 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use super::POLL_INTERVAL;
 use super::command::Command;
-use super::look::Watcher;
 use super::plan::{Action, Plan, Step, Task};
-use super::wish::AutoscalePolicy;
+use super::policy::AutoscalePolicy;
+use super::poll::Watcher;
 use crate::instance::InstanceError;
 use crate::target::Output;
 

@@ -22,8 +22,8 @@ pub use databases::is_template;
 pub use foreign::NewForeignKey;
 use rows::Row;
 use sextant_tables::table::{BuildError, RowBatch, TableScan};
-use sextant_tables::turn;
 use sextant_tables::txn::{Transaction, TxnError};
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::model::{Change, ColumnInfo, ConstraintTiming, Relation, SequenceInfo, TableInfo};
@@ -346,7 +346,7 @@ impl Catalog {
                 index.key(&row, &mut key)?;
                 index.inverted_keys(table, &row)?;
                 // Computing a single key may take a long time.
-                turn::yield_if_due().await;
+                yielding::yield_if_due().await;
             }
         }
         Ok(())

@@ -17,7 +17,7 @@ impl TableActivity {
         }
     }
 
-    /// Returns the number of rows updated or deleted since the last [`Activity::forget`].
+    /// Returns the number of rows updated or deleted since the last [`TableActivity::forget`].
     #[must_use]
     pub fn changes(&self) -> u64 {
         self.record_changes.load(Ordering::Relaxed)

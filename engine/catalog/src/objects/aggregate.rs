@@ -44,7 +44,7 @@ pub struct AggregateFunctions {
     pub space: i32,
 }
 
-/// The stored form of [`Steps`], with the state type as an OID.
+/// The stored form of [`AggregateFunctions`], with the state type as an OID.
 type StoredSteps = (u32, Option<String>, String, Option<String>, Option<String>, String, i32);
 
 impl AggregateFunctions {

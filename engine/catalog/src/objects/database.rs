@@ -1,6 +1,6 @@
 //! The databases of a volume, as seen from each database's catalog.
 //!
-//! While there is only one database, it is not listed anywhere: it has the OID [`DATABASE`], and its name is in the volume's
+//! While there is only one database, it is not listed anywhere: it has the OID [`INITIAL_DATABASE_OID`], and its name is in the volume's
 //! properties. Once there is a second, all are listed in `pg_database`. Shared objects (roles, their settings, the database list,
 //! and comments on these) are stored once, and changes to them reach every open catalog at commit ([`crate::shared`]).
 

@@ -16,8 +16,8 @@ use std::sync::Arc;
 use serde_json::json;
 use sextant_pages::btree::Direction;
 use sextant_tables::table::{IndexScan, RowBatch, RowId, TableScan};
-use sextant_tables::turn;
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction};
+use sextant_tables::yielding;
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, compare, key, sqlstate, text_of};
 
 use super::access_method::{AccessMethod, IndexEntryKind};
@@ -153,7 +153,7 @@ impl Search<'_> {
         let (mut entries, mut bytes) = (RowBatch::new(), Vec::new());
         while scan.next_batch(&table.store, &mut entries).await? {
             for (id, entry) in entries.iter() {
-                turn::yield_if_due_amortized().await;
+                yielding::yield_if_due_amortized().await;
                 if !table.store.get(self.newest, id, &mut bytes).await? {
                     continue;
                 }
@@ -178,7 +178,7 @@ impl Search<'_> {
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {
             for (id, bytes) in batch.iter() {
-                turn::yield_if_due_amortized().await;
+                yielding::yield_if_due_amortized().await;
                 let row = stored::decode(table, id, bytes, |n| index.store.reads.contains(&n)).await?;
                 self.examine_row(id, &row)?;
             }
@@ -193,7 +193,7 @@ struct ConflictSearchResult {
     found: Found,
 }
 
-/// Like [`look_once`], but first waits for any transaction that is updating or deleting the conflicting row.
+/// Like [`find_conflict_once`], but first waits for any transaction that is updating or deleting the conflicting row.
 async fn find_conflict(
     txn: &mut Transaction,
     (table, index): (&TableInfo, &IndexInfo),

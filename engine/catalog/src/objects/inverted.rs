@@ -1,7 +1,7 @@
 //! Inverted (GIN) indexes, which have one entry per element of a row's values.
 //!
 //! A key consists of the index column number and a hash of the element ([`sextant_values::inverted`]). A row with a value too long
-//! for key extraction has only the key [`TOO_LONG`], which every search also looks up.
+//! for key extraction has only the key [`OVERSIZED_VALUE_KEY`], which every search also looks up.
 //!
 //! GIN indexes created by builds without inverted entries stay empty until REINDEX.
 

@@ -133,7 +133,7 @@ impl Sequences {
     }
 
     /// Returns the sequence's `last_value` and `is_called`. Returns `None` if they must first be loaded with
-    /// [`Sequences::find_position`].
+    /// [`Sequences::load_position`].
     pub fn position(&self, sequence: &SequenceInfo) -> Option<(i64, bool)> {
         let position = *self.positions.lock().get(&sequence.file)?;
         Some(match (position.last, position.next) {

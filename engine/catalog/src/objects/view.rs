@@ -106,7 +106,7 @@ pub struct ViewDefinition {
     references: Vec<ViewReference>,
 }
 
-/// The stored form of a [`Meant`].
+/// The stored form of a [`ViewReference`].
 type Stored = (String, u32, Vec<String>, Vec<usize>);
 
 impl ViewDefinition {

@@ -18,7 +18,7 @@ pub(crate) type Inherits<'a> = dyn Fn(u32, u32) -> bool + 'a;
 /// The privileges that one grantor granted to one grantee (`aclitem`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AclItem {
-    /// The grantee: a role's OID, or [`EVERYBODY`].
+    /// The grantee: a role's OID, or [`PUBLIC_GRANTEE`].
     pub grantee: u32,
     pub grantor: u32,
     pub privileges: PrivilegeSet,

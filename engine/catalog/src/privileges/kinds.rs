@@ -41,7 +41,7 @@ impl PrivilegeSet {
         PrivilegeSet::INSERT.0 | PrivilegeSet::SELECT.0 | PrivilegeSet::UPDATE.0 | PrivilegeSet::REFERENCES.0,
     );
 
-    /// Returns the privilege at index `n` of [`KNOWN`].
+    /// Returns the privilege at index `n` of [`PRIVILEGE_NAMES`].
     pub const fn nth(n: usize) -> PrivilegeSet {
         PrivilegeSet(1 << n)
     }

@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | `rename` | renames a column or table in stored text |
 //! | `labels` | renames an enum label in stored text |
-//! | `spellings` | stores date and time literals in a session-independent form |
+//! | `resolutions` | stores date and time literals in a session-independent form |
 //! | `stored`, `format1` | converts to and from the format in catalog rows |
 //!
 //! Invariant: stored text has the same meaning in every session and after any rename. User-defined types and sequences are
@@ -13,15 +13,15 @@
 mod format1;
 mod labels;
 pub mod rename;
-mod spellings;
+mod resolutions;
 pub mod stored;
 
 pub use labels::{has_literal, query_has_literal, rename_enum_label};
 pub use rename::{Renaming, rename};
+pub use resolutions::BinderResolutions;
 use sextant_parser::ast::{Expr, ExprKind, FunctionCall, Literal, ObjectName, Query, Statement, TypeName};
 use sextant_parser::{Node, SyntaxError, walk_expression, walk_query, walk_statement};
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog};
-pub use spellings::BinderResolutions;
 pub(crate) use stored::query_from_stored;
 pub use stored::{from_stored, to_stored};
 

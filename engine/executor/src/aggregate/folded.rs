@@ -5,8 +5,8 @@ use sextant_query::aggregates::PartialAggregate;
 use sextant_query::expr::EvalCx;
 use sextant_query::session::debug_switches::Switch;
 use sextant_tables::spill::Budget;
-use sextant_tables::turn;
-use sextant_tables::turn::Pace;
+use sextant_tables::yielding;
+use sextant_tables::yielding::Pace;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, key};
 
@@ -115,7 +115,7 @@ impl Pass {
         cx: &Cx<'_>,
     ) -> SqlResult<()> {
         while self.join_some(&mut groups, cx)? {
-            turn::yield_if_due().await;
+            yielding::yield_if_due().await;
         }
         Ok(())
     }

@@ -16,8 +16,8 @@ use sextant_query::bind::AggregateCall;
 use sextant_query::expr::EvalCx;
 use sextant_query::plan::Aggregation;
 use sextant_tables::spill::{Budget, Sorter};
-use sextant_tables::turn;
-use sextant_tables::turn::Pace;
+use sextant_tables::yielding;
+use sextant_tables::yielding::Pace;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlError, SqlResult, key};
 
@@ -191,7 +191,7 @@ impl Pass {
             match (need, &mut self.partitions) {
                 (Need::Flush(n), Some(partitions)) => partitions.flush(n).await?,
                 (Need::Flush(_), None) => {}
-                (Need::Turn, _) => turn::yield_if_due().await,
+                (Need::Turn, _) => yielding::yield_if_due().await,
                 (Need::Room, _) => self.sorter.make_room().await?,
             }
         }
@@ -329,7 +329,7 @@ impl Pass {
         if !self.sorter.is_empty() {
             let (mut sorted, mut last) = (self.sorter.finish().await?, Vec::new());
             while let Some((key, Row(args))) = sorted.next().await? {
-                turn::yield_if_due_amortized().await;
+                yielding::yield_if_due_amortized().await;
                 let damaged = || SqlError::internal("the arguments of an aggregate lost their group");
                 let (group, rest) = key.split_first_chunk().ok_or_else(damaged)?;
                 let (n, _) = rest.split_first_chunk().ok_or_else(damaged)?;

@@ -13,7 +13,7 @@ use sextant_values::{Datum, SqlResult, key};
 /// The memory overhead of a hash table entry, in bytes.
 pub(super) const OVERHEAD: usize = 48;
 
-/// The result of the DISTINCT check in [`Slot::admit`].
+/// The result of the DISTINCT check in [`Slot::check_distinct`].
 pub(super) enum DistinctCheck {
     /// The arguments must be aggregated. Holds the number of bytes used to remember them.
     Accepted(usize),

@@ -4,8 +4,8 @@
 use sextant_catalog::TableInfo;
 use sextant_query::session::random::Random;
 use sextant_tables::table::{RowBatch, RowId, TableScan};
-use sextant_tables::turn;
 use sextant_tables::txn::Snapshot;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 
 /// The sample size in rows. As in PostgreSQL, it is 300 rows for each of 100 histogram buckets.
@@ -33,7 +33,7 @@ pub(super) async fn sample_rows(table: &TableInfo, snapshot: Snapshot) -> SqlRes
     let mut rows = Vec::with_capacity(kept.len());
     for (_, bytes) in kept {
         rows.push(table.layout.decode(&bytes)?);
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
     }
     Ok(RowSample { rows, estimated_rows: all })
 }
@@ -61,7 +61,7 @@ async fn read_all(table: &TableInfo, snapshot: Snapshot) -> SqlResult<(Vec<(RowI
                 places = kept.len();
             }
         }
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
     }
     kept.sort_unstable_by_key(|(id, _)| *id);
     Ok((kept, seen as f64))
@@ -96,7 +96,7 @@ async fn look_up(table: &TableInfo, snapshot: Snapshot, ids: u64) -> SqlResult<(
             held = kept.iter().map(|(_, bytes)| bytes.len()).sum();
             every *= 2;
         }
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
     }
     Ok((kept, f64::from(found) / f64::from(asked.max(1)) * ids as f64))
 }

@@ -7,8 +7,8 @@ use sextant_catalog::RowBatch;
 use sextant_query::bind::JoinKind;
 use sextant_query::plan::Join;
 use sextant_tables::spill::Budget;
-use sextant_tables::turn;
-use sextant_tables::turn::Pace;
+use sextant_tables::yielding;
+use sextant_tables::yielding::Pace;
 use sextant_values::{Datum, SqlResult};
 
 use super::rows::JoinRows;
@@ -105,7 +105,7 @@ impl BlockNestedLoop {
                     let marks = (&mut self.matched[..], &mut self.found[..]);
                     if passing.fill(&self.join, &self.table, marks, cx, &mut out)? {
                         if out.len() < BATCH {
-                            turn::yield_if_due().await;
+                            yielding::yield_if_due().await;
                         }
                     } else if let Some(batch) = passing.rows.next().await? {
                         passing.first += passing.batch.len();

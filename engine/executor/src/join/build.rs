@@ -7,11 +7,11 @@ use sextant_catalog::RowBatch;
 use sextant_query::bind::JoinKind;
 use sextant_query::plan::Join;
 use sextant_tables::spill::Budget;
-use sextant_tables::turn;
-use sextant_tables::turn::Pace;
+use sextant_tables::yielding;
+use sextant_tables::yielding::Pace;
 use sextant_values::{Datum, SqlResult};
 
-use super::on_disk::SpilledKeyFilter;
+use super::key_filter::SpilledKeyFilter;
 use super::rows::JoinRows;
 use super::table::Table;
 use crate::Cx;
@@ -75,7 +75,7 @@ impl Build {
                         dividing.partitions.flush(n).await?;
                     }
                 }
-                Need::Turn => turn::yield_if_due().await,
+                Need::Turn => yielding::yield_if_due().await,
                 Need::Room if self.level < LEVELS => self.divide().await?,
                 Need::Room => {
                     self.rest = rows.collect();

@@ -11,7 +11,7 @@
 //! | `rows` | keys of input rows, and output rows |
 //! | `table` | the in-memory hash table |
 //! | `build` | loading right rows into the hash table or into partitions |
-//! | `on_disk` | a Bloom filter over the keys of spilled right rows |
+//! | `key_filter` | a Bloom filter over the keys of spilled right rows |
 //! | `probe` | probing the hash table with left rows |
 //! | `blocks` | the block nested loop join |
 //!
@@ -25,7 +25,7 @@
 
 mod blocks;
 mod build;
-mod on_disk;
+mod key_filter;
 mod probe;
 mod rows;
 mod table;

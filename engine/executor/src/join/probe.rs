@@ -6,8 +6,8 @@ use std::sync::Arc;
 use sextant_catalog::RowBatch;
 use sextant_query::bind::JoinKind;
 use sextant_query::plan::Join;
-use sextant_tables::turn;
-use sextant_tables::turn::Pace;
+use sextant_tables::yielding;
+use sextant_tables::yielding::Pace;
 use sextant_values::SqlResult;
 
 use super::build::SpilledBuild;
@@ -78,7 +78,7 @@ impl Probe {
         loop {
             match self.fill(cx, &mut out)? {
                 Stop::Full if out.len() >= BATCH => return Ok(Some(out)),
-                Stop::Full => turn::yield_if_due().await,
+                Stop::Full => yielding::yield_if_due().await,
                 Stop::Flush(n) => {
                     if let Some(partitions) = &mut self.partitions {
                         partitions.flush(n).await?;

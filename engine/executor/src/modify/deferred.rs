@@ -8,8 +8,8 @@ use std::sync::Arc;
 use sextant_catalog::deferred::{DeferredChecks, PendingCheck, UniqueCheck};
 use sextant_catalog::{ForeignAction, relation};
 use sextant_query::bind::{Binder, ForeignKeyLink};
-use sextant_tables::turn;
 use sextant_tables::txn::Transaction;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::foreign_keys::{check_not_referenced, lock_referenced_row_if_used};
@@ -60,7 +60,7 @@ pub async fn end_statement(cx: &mut Cx<'_>) -> SqlResult<()> {
 pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut Cx<'_>) -> SqlResult<()> {
     let mut links = CurrentLinks::default();
     for check in checks {
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
         // Start a new command, so that the check sees all changes so far.
         cx.txn.begin_statement();
         let check: &(dyn Any + Send + Sync) = &*check;

@@ -16,15 +16,15 @@ use sextant_query::plan::{ExplainOutput, Instrumentation, Plan};
 use sextant_query::session::debug_switches::Rewrites;
 use sextant_query::{functions, plan};
 use sextant_tables::table::RowId;
-use sextant_tables::turn;
 use sextant_tables::txn::RowLock;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 
+use super::bulk_insert;
 use super::conflict::arbiters_of;
 use super::constraints::check_views;
 use super::foreign_keys::AfterEventQueue;
 use super::leaves::{LeafTable, Leaves};
-use super::loading;
 use super::merge::Merge;
 use super::moving::{move_row, trigger_moved_row_error};
 use super::returned::{ReturnedRows, ReturnedRowsBuilder};
@@ -537,8 +537,8 @@ impl ModifyTable {
 
     async fn run_insert(&self, node: Node, cx: &mut Cx<'_>, changed: &mut ModifyProgress) -> SqlResult<()> {
         let result = self.insert_from(node, cx, changed).await;
-        if loading::has_pending_keys(cx.txn) {
-            Box::pin(loading::finish(cx.txn, result)).await
+        if bulk_insert::has_pending_keys(cx.txn) {
+            Box::pin(bulk_insert::finish(cx.txn, result)).await
         } else {
             result
         }
@@ -558,7 +558,7 @@ impl ModifyTable {
             }
             let width = batch.width();
             for row in batch.into_rows() {
-                turn::yield_if_due_amortized().await;
+                yielding::yield_if_due_amortized().await;
                 let mut one = RowBatch::new(width);
                 one.push(row);
                 let one = self.before_insert(one, cx).await?;
@@ -580,11 +580,11 @@ impl ModifyTable {
         for (leaf, rows) in self.leaves.route_and_validate_all(rows, &self.policy_checks.inserted, cx).await?
         {
             let table = &self.leaves.get(leaf).table;
-            if rows.len() == 1 && !loading::has_pending_keys(cx.txn) {
+            if rows.len() == 1 && !bulk_insert::has_pending_keys(cx.txn) {
                 relation::insert(cx.txn, table, rows.row(0)).await?;
             } else {
                 let most = cx.ctx.maintenance_memory();
-                Box::pin(loading::insert(cx.txn, table, &rows, None, most)).await?;
+                Box::pin(bulk_insert::insert(cx.txn, table, &rows, None, most)).await?;
             }
             self.after_insert(leaf, rows, cx, changed).await?;
         }

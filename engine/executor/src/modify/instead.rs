@@ -8,7 +8,7 @@ use sextant_query::expr::Expr;
 use sextant_query::plan;
 use sextant_query::plan::Plan;
 use sextant_query::session::debug_switches::Rewrites;
-use sextant_tables::turn;
+use sextant_tables::yielding;
 use sextant_values::SqlResult;
 
 use super::dml::ModifyResult;
@@ -40,7 +40,7 @@ impl InsteadOf {
         let mut node = Node::new(&self.rows);
         while let Some(batch) = node.next_boxed(cx).await? {
             for row in batch.rows() {
-                turn::yield_if_due().await;
+                yielding::yield_if_due().await;
                 let width = triggers.width;
                 let (old, new, beside) = match event {
                     TriggerEventSet::INSERT => (None, Some(row), &[][..]),

@@ -1,5 +1,6 @@
 //! INSERT, UPDATE, DELETE and MERGE, with the constraints, policies and triggers that they run.
 
+pub mod bulk_insert;
 pub(crate) mod conflict;
 pub mod constraints;
 pub mod deferred;
@@ -7,7 +8,6 @@ pub(crate) mod dml;
 pub mod foreign_keys;
 pub(crate) mod instead;
 pub mod leaves;
-pub mod loading;
 pub(crate) mod merge;
 pub mod moving;
 pub(crate) mod policies;

@@ -9,7 +9,7 @@ use sextant_query::plan::Plan;
 use sextant_tables::table::{RowBatch as Stored, RowId, TableScan};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, text_of};
 
-use super::loading;
+use super::bulk_insert;
 use super::returned::ReturnedRowsBuilder;
 use crate::Cx;
 use crate::node::Node;
@@ -72,9 +72,9 @@ pub async fn refresh_concurrently(
     }
     let mut come = come.finish().await?;
     while let Some(rows) = come.next().await? {
-        loading::insert(cx.txn, table, &rows, None, cx.ctx.maintenance_memory()).await?;
+        bulk_insert::insert(cx.txn, table, &rows, None, cx.ctx.maintenance_memory()).await?;
     }
-    loading::flush_pending_keys(cx.txn).await
+    bulk_insert::flush_pending_keys(cx.txn).await
 }
 
 /// Finds a stored row that is identical to `row`. A row with a NULL in its key never matches.

@@ -14,9 +14,9 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::leaves::{LeafTable, Leaves};
 use crate::Cx;
+use crate::instrument::measured;
 use crate::node::Node;
 use crate::scan::{DecodeRows, Scanner};
-use crate::watched::measured;
 
 /// The plan that finds the target rows of UPDATE, DELETE or MERGE.
 #[derive(Debug)]

@@ -10,7 +10,7 @@ use sextant_catalog::{TriggerEventSet, TriggerFiringTime, TriggerInfo, check_exc
 use sextant_query::bind::{BoundTrigger, TransitionTable, TriggerAction, Triggers};
 use sextant_values::{Datum, SqlResult};
 
-use super::loading;
+use super::bulk_insert;
 use super::refresh::are_identical;
 use crate::Cx;
 use crate::modify::deferred::DeferredCheck;
@@ -206,7 +206,7 @@ async fn exclude(
     let Some(table) = view.table(triggers.relation.2) else { return Ok(()) };
     let Some(index) = table.indexes.iter().find(|one| one.oid == index) else { return Ok(()) };
     // The row's index entry may still be buffered.
-    loading::flush_pending_keys(cx.txn).await?;
+    bulk_insert::flush_pending_keys(cx.txn).await?;
     match old.is_some_and(|old| index.same_inputs(old, new)) {
         true => Ok(()),
         false => Box::pin(check_exclusion(cx.txn, table, index, new, false)).await,

@@ -14,8 +14,8 @@ use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::plan::{Access, IndexAccess, KeyValues, Scan};
 use sextant_query::session::debug_switches::Switch;
 use sextant_tables::table::{IndexScan, RowId, Table, TableScan};
-use sextant_tables::turn::Pace;
-use sextant_tables::{table, turn};
+use sextant_tables::yielding::Pace;
+use sextant_tables::{table, yielding};
 use sextant_values::row::has_large;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -47,7 +47,7 @@ pub struct Scanner {
     pub ids: Vec<RowId>,
     /// The ids of matching rows that are not locked yet, in reverse order.
     unlocked: Vec<RowId>,
-    /// The extra filter set by [`Scanner::want_only`].
+    /// The extra filter set by [`Scanner::hint_filter`].
     wanted: Option<Expr>,
     /// The number of rows in the first batch of an index scan.
     first_rows: usize,
@@ -83,7 +83,7 @@ enum VectorFilterState {
 }
 
 struct IndexState {
-    /// The result of [`are_few`], which selects the index to scan.
+    /// The result of [`prefers_lookups`], which selects the index to scan.
     few: bool,
     ranges: std::vec::IntoIter<KeyRange>,
     current: Option<IndexScan>,
@@ -196,7 +196,7 @@ impl Scanner {
                 }
                 State::Start => self.state = start(&self.scan, self.first_rows, cx).await?,
                 State::Table(reading) => {
-                    turn::yield_if_due().await;
+                    yielding::yield_if_due().await;
                     if reading.taken == reading.batch.len()
                         && !reading.next(&self.scan, self.wanted.as_ref(), cx).await?
                     {

@@ -1,4 +1,4 @@
-//! Vectorized arithmetic. Any result that may be out of range returns [`Odd`], so that the row executor evaluates it.
+//! Vectorized arithmetic. Any result that may be out of range returns [`RowFallback`], so that the row executor evaluates it.
 
 use sextant_values::{SqlType, oids};
 

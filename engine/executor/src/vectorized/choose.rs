@@ -1,5 +1,5 @@
 //! Vectorized CASE. Every branch is evaluated for all rows, and each row then selects its result. If a branch fails, even for a
-//! row that does not select it, the batch returns [`Odd`] and falls back to the row executor.
+//! row that does not select it, the batch returns [`RowFallback`] and falls back to the row executor.
 
 use super::code::VectorExpr;
 use super::decimal::Decimals;

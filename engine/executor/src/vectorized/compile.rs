@@ -6,7 +6,7 @@ use sextant_values::operators::{ADD, Binary, DIV, MUL, REM, SUB};
 use sextant_values::{Comparison, Datum, SqlType, oids};
 
 use super::code::{Operator, VectorExpr};
-use super::held::PipelineColumn;
+use super::join_table::PipelineColumn;
 use super::load::bare;
 use super::pattern::Pattern;
 use super::semantics::{for_equality, for_order, has_plain_null};

@@ -59,7 +59,7 @@ fn read(bytes: &[u8]) -> VectorResult<(i128, u32, u16)> {
     Ok((if sign == NEGATIVE { -magnitude } else { magnitude }, scale, shown))
 }
 
-/// Returns `n * 10^digits`, or [`Odd`] on overflow.
+/// Returns `n * 10^digits`, or [`RowFallback`] on overflow.
 #[inline]
 fn scaled(n: i128, digits: u32) -> VectorResult<i128> {
     let power = *POWERS.get(digits as usize).ok_or(RowFallback)?;

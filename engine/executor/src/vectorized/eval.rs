@@ -9,7 +9,7 @@ use super::choose::choose;
 use super::code::VectorExpr;
 use super::compare::{compare, is_text};
 use super::decimal::Decimals;
-use super::held::ColumnarJoinTable;
+use super::join_table::ColumnarJoinTable;
 use super::load::Rows;
 use super::vector::{Values, Vector, VectorKind, VectorRef, either, place};
 use super::{RowFallback, VectorResult};
@@ -28,7 +28,7 @@ pub(super) struct Joined<'a> {
     /// The pipeline's column number for the first right column.
     pub(super) first: usize,
     pub(super) held: &'a ColumnarJoinTable,
-    /// For each row of the chunk, the index of its right row, or [`NONE`](super::held::NONE).
+    /// For each row of the chunk, the index of its right row, or [`NONE`](super::join_table::NONE).
     pub(super) rows: Vec<u32>,
 }
 

@@ -2,7 +2,7 @@
 //! column, in vectors of plain numbers instead of [`Datum`](sextant_values::Datum)s.
 //!
 //! It supports the types and operators that are common in analytical queries. It never raises an evaluation error itself: on
-//! anything unexpected in a batch (an overflow, a division by zero, an out-of-line value) it returns [`Odd`], and the row executor
+//! anything unexpected in a batch (an overflow, a division by zero, an out-of-line value) it returns [`RowFallback`], and the row executor
 //! processes the batch again. A batch has no effect until all its expressions are evaluated, so both paths produce the same
 //! results and errors.
 //!
@@ -14,14 +14,15 @@
 //! | `semantics` | which types and collations vectors may compare |
 //! | `eval`, `calculate`, `compare`, `choose` | expression evaluation |
 //! | `pattern` | LIKE |
-//! | `sieve` | the filter of a scan |
-//! | `selection` | filter and column pushdown to storage nodes |
+//! | `filter` | the filter of a scan |
+//! | `pushdown` | filter and column pushdown to storage nodes |
 //! | `groups`, `totals`, `sums` | grouping, and the accumulators of aggregates |
-//! | `held`, `probe` | the hash table of a join, and probing it |
+//! | `join_table`, `probe` | the hash table of a join, and probing it |
 //! | `pipeline` | a scan with joins |
 //! | `tree` | converting a tree of executor nodes to a pipeline |
-//! | `fold`, `parallel` | aggregation over a pipeline, by one or several workers |
+//! | `aggregate`, `parallel` | aggregation over a pipeline, by one or several workers |
 
+mod aggregate;
 mod calculate;
 mod choose;
 mod code;
@@ -31,28 +32,27 @@ mod compile;
 pub mod counters;
 mod decimal;
 mod eval;
-mod fold;
+mod filter;
 mod groups;
-mod held;
+mod join_table;
 mod load;
 pub(super) mod parallel;
 mod pattern;
 mod pipeline;
 mod probe;
-mod selection;
+mod pushdown;
 mod semantics;
-mod sieve;
 mod sums;
 mod totals;
 pub(super) mod tree;
 mod vector;
 
-pub(super) use fold::{BatchOutcome, PartialAggregation, PartialGroup, VectorAggregation};
-pub(super) use held::{ColumnarJoinTable, PipelineColumn};
+pub(super) use aggregate::{BatchOutcome, PartialAggregation, PartialGroup, VectorAggregation};
+pub(super) use filter::VectorFilter;
+pub(super) use join_table::{ColumnarJoinTable, PipelineColumn};
 pub use parallel::set_max_processors;
 pub(super) use pipeline::Pipeline;
-pub(super) use selection::storage_pushdown;
-pub(super) use sieve::VectorFilter;
+pub(super) use pushdown::storage_pushdown;
 
 /// The number of rows processed at a time, chosen so that their vectors fit in the CPU cache.
 pub(super) const ROWS: usize = 1024;

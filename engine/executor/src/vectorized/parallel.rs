@@ -17,7 +17,7 @@ use sextant_volume::statement;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use super::fold::{BatchOutcome, PartialAggregation, VectorAggregation};
+use super::aggregate::{BatchOutcome, PartialAggregation, VectorAggregation};
 use super::{ROWS, storage_pushdown};
 use crate::Cx;
 

@@ -10,10 +10,10 @@ use sextant_tables::table::RowBatch;
 use super::code::VectorExpr;
 use super::compile::Compiler;
 use super::eval::Chunk;
-use super::held::{ColumnarJoinTable, PipelineColumn};
+use super::filter::columns_of;
+use super::join_table::{ColumnarJoinTable, PipelineColumn};
 use super::load::Rows;
 use super::probe::VectorJoin;
-use super::sieve::columns_of;
 use super::{ROWS, VectorResult};
 
 /// A vectorized scan with its filter and the hash joins above it.
@@ -94,7 +94,7 @@ impl Pipeline {
         self.joins.get_mut(self.filled)
     }
 
-    /// Finishes the hash table of the join that [`Pipeline::unfilled`] returned.
+    /// Finishes the hash table of the join that [`Pipeline::next_unbuilt_join`] returned.
     pub(crate) fn finish_build(&mut self) {
         if let Some(joining) = self.joins.get_mut(self.filled) {
             joining.right.finish();

@@ -10,7 +10,7 @@ use sextant_values::Datum;
 use super::code::VectorExpr;
 use super::eval::{Chunk, Joined};
 use super::groups::put_key;
-use super::held::{ColumnarJoinTable, Key, NONE, PipelineColumn};
+use super::join_table::{ColumnarJoinTable, Key, NONE, PipelineColumn};
 use super::load::bare;
 use super::vector::{Values, Vector, VectorKind, VectorRef, constant, place};
 use super::{ROWS, RowFallback, VectorResult};

@@ -10,10 +10,10 @@ use sextant_parser::ast::FrameExclusion;
 use sextant_query::aggregates::{State, WindowFunction};
 use sextant_query::bind::{AggregateCall, Frame, FrameEdge, UserAggregate, WindowCall};
 use sextant_query::expr::Expr;
-use sextant_tables::turn;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
 
-use super::edges::FrameBounds;
+use super::frame::FrameBounds;
 use super::partition::Partition;
 use crate::Cx;
 use crate::aggregate::user_defined::RunAggregate;
@@ -52,7 +52,7 @@ impl Running {
             return Box::pin(self.take_made(call, made, taken, is_back, rows, cx)).await;
         }
         for n in taken {
-            turn::yield_if_due_amortized().await;
+            yielding::yield_if_due_amortized().await;
             let row = rows.row(n).await?;
             let eval = cx.eval();
             let done = with_args(call, row, &eval, |args| match is_back {

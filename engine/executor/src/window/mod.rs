@@ -5,11 +5,11 @@
 //! | --- | --- |
 //! | `rows` | the buffer of a partition's rows, indexed by position |
 //! | `partition` | reading a partition and finding its peer groups |
-//! | `edges` | frame bounds |
+//! | `frame` | frame bounds |
 //! | `call` | window functions and aggregates |
 
 mod call;
-mod edges;
+mod frame;
 mod partition;
 mod rows;
 
@@ -17,11 +17,11 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_query::bind::WindowGroup;
-use sextant_tables::turn;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 
 use self::call::WindowCallState;
-use self::edges::{FrameBounds, Offsets};
+use self::frame::{FrameBounds, Offsets};
 use self::partition::Partition;
 use super::Cx;
 use super::node::{BATCH, Node};
@@ -57,7 +57,7 @@ impl WindowNode {
         }
         let (mut out, mut bytes) = (None, 0);
         while bytes < BATCH_BYTES && out.as_ref().is_none_or(|out: &RowBatch| out.len() < BATCH) {
-            turn::yield_if_due_amortized().await;
+            yielding::yield_if_due_amortized().await;
             if !self.step(cx).await? {
                 break;
             }

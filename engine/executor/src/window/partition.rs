@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_query::bind::WindowGroup;
-use sextant_tables::turn;
+use sextant_tables::yielding;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, SqlType, compare_or_null};
 
@@ -99,7 +99,7 @@ impl Partition {
     /// Whether the partition has a row at position `n`. Reads more input if necessary.
     pub(super) async fn reaches(&mut self, n: usize, cx: &mut Cx<'_>) -> SqlResult<bool> {
         while n >= self.len() && !self.is_whole {
-            turn::yield_if_due_amortized().await;
+            yielding::yield_if_due_amortized().await;
             let row = self.read(cx).await?;
             match (row, &mut self.rows) {
                 (Some(row), Some(rows)) if is_same(&row, self.plan.partition.iter().copied(), &self.key) => {

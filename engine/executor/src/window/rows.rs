@@ -92,7 +92,7 @@ impl PartitionBuffer {
         self.chunks.get(behind.checked_sub(1)?)
     }
 
-    /// Loads row `n` from disk if necessary, so that [`Rows::get`] can return it.
+    /// Loads row `n` from disk if necessary, so that [`PartitionBuffer::get`] can return it.
     pub(super) async fn load(&mut self, n: usize) -> SqlResult<()> {
         if self.file.is_none() {
             return Ok(());

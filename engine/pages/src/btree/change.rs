@@ -1,7 +1,7 @@
 //! Modifies a single node with patches that are no larger than the change.
 //!
 //! Every function reads the page through [`MiniTxn::bytes`] and stages its patches. A function whose steps build on each other
-//! first calls [`MiniTxn::follow`], so that it reads its own staged changes.
+//! first calls [`MiniTxn::track_staged`], so that it reads its own staged changes.
 
 use super::diff::{stage_bytes, stage_value};
 use super::node::{CELL_HEAD, COUNT, Cell, ENTRY, HIGH, LOW, Node, RIGHT, SLOT, SLOTS};

@@ -7,26 +7,26 @@
 //! | `table` | the sharded map from pages to frames, and the fetches in flight |
 //! | `pool` | lookup, latching, and CLOCK eviction of durable pages |
 //! | `fetch` | loads pages, with one request per page and never a stale image |
-//! | `ahead` | prefetches pages for scans in batches |
-//! | `guests` | bulk-read pages of large scans, which do not evict the working set |
+//! | `prefetch` | prefetches pages for scans in batches |
+//! | `bulk_read` | bulk-read pages of large scans, which do not evict the working set |
 //! | `excerpts` | scan pushdown, in which storage returns filtered pages |
 //! | `replay` | applies the writer's log to a replica's resident pages |
 //! | `size` | resizes the cache while it is in use |
-//! | `left` | the ghost list of recently evicted pages |
+//! | `ghost_list` | the ghost list of recently evicted pages |
 //! | `hints` | caches the leaves in which searches ended |
 //! | `run` | retries steps, reserves log space and commits |
 //! | `step`, `error`, `metrics` | the reasons why a step stops; errors; statistics |
 
-mod ahead;
+mod bulk_read;
 mod error;
 mod excerpts;
 mod fetch;
 mod frame;
-mod guests;
+mod ghost_list;
 mod hints;
-mod left;
 mod metrics;
 mod pool;
+mod prefetch;
 mod replay;
 mod run;
 mod size;
@@ -43,3 +43,9 @@ pub(crate) use pool::Wait;
 pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};
 pub(crate) use run::LogSpace;
 pub use step::{Step, Stop};
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `FrameLocation`")]
+pub use self::FrameLocation as Spot;
+#[deprecated(since = "0.3.0", note = "renamed to `PendingFilteredPages`")]
+pub use self::PendingFilteredPages as Ordered;

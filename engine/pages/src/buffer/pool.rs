@@ -11,12 +11,12 @@ use std::time::Duration;
 use sextant_redo::{Lsn, PAGE_SIZE, PageId, page};
 use sextant_volume::LogStore;
 
-use super::frame::{self, Arena, Claimed, Exclusive, Pinned, Shared};
+use super::frame::{Arena, Claimed, Exclusive, Pinned, Shared};
+use super::ghost_list::GhostList;
 use super::hints::FrameHints;
-use super::left::GhostList;
 use super::size::Size;
 use super::table::PageTable;
-use super::{PoolStats, Step, Stop, StorageError, metrics};
+use super::{PoolStats, Step, Stop, StorageError, frame, metrics};
 use crate::sync::{AtomicU64, AtomicUsize, Mutex, Ordering};
 
 /// The minimum number of frames: enough for a mini-transaction that splits a tree up to its root, plus a margin.
@@ -36,7 +36,7 @@ pub struct BufferPool {
     pub(super) left: GhostList,
     /// The number of pages with a prefetch in flight. See [`BufferPool::read_ahead`].
     pub(super) prefetches_in_flight: AtomicUsize,
-    /// The number of free frames returned by bulk reads (see `guests`). `passed_by` counts the pages read by scans that are too
+    /// The number of free frames returned by bulk reads (see `guests`). `bulk_read_pages` counts the pages read by scans that are too
     /// large for the cache.
     pub(super) bulk_read_free_frames: AtomicUsize,
     pub(super) bulk_read_pages: AtomicUsize,

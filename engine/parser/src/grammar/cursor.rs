@@ -21,9 +21,9 @@ pub(crate) struct Parser<'a> {
     next: usize,
     /// The nesting depth of the next node.
     depth: u32,
-    /// The depth of the deepest node in the subtree that [`Parser::wrap`] would push down.
+    /// The depth of the deepest node in the subtree that [`Parser::deepen_subtree`] would push down.
     lowest: u32,
-    /// The first deferred error; see [`Parser::refuse_later`].
+    /// The first deferred error; see [`Parser::defer_error`].
     pub(crate) deferred_error: Option<BoxedSyntaxError>,
 }
 

@@ -10,10 +10,10 @@
 //! | `deviation` | variance and standard deviation |
 //! | `regression` | regression, covariance and correlation |
 //! | `percentiles`, `hypothetical` | ordered-set and hypothetical-set aggregates (WITHIN GROUP) |
-//! | `operated` | aggregates that fold their input with an operator |
+//! | `operator_fold` | aggregates that fold their input with an operator |
 //! | `json` | json_agg and related aggregates |
 //! | `ranges` | range_agg, range_intersect_agg |
-//! | `made` | user-defined aggregates |
+//! | `user_defined` | user-defined aggregates |
 //! | `window` | window functions that are not aggregates |
 //!
 //! Invariants: the state of a strict aggregate never receives NULL. After a row is removed from a state, the result is exactly
@@ -25,12 +25,12 @@ mod deviation;
 mod extremes;
 mod hypothetical;
 mod json;
-mod made;
-mod operated;
+mod operator_fold;
 mod percentiles;
 mod ranges;
 mod regression;
 mod sums;
+mod user_defined;
 mod window;
 
 use std::collections::HashMap;
@@ -38,11 +38,11 @@ use std::ops::Deref;
 use std::sync::LazyLock;
 
 pub(crate) use extremes::is_greatest;
-pub(crate) use made::USER_DEFINED_AGGREGATE;
-pub use made::UserAggregateState;
 use sextant_values::functions::resolve::{Resolved, Unresolved, resolve};
 use sextant_values::functions::{Call, Function};
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, SqlType};
+pub(crate) use user_defined::USER_DEFINED_AGGREGATE;
+pub use user_defined::UserAggregateState;
 pub use window::WindowFunction;
 
 use crate::bind::SortKey;
@@ -161,7 +161,7 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Aggregate>>> = LazyLock::new(
         hypothetical::ALL,
         ranges::ALL,
         json::ALL,
-        operated::ALL,
+        operator_fold::ALL,
     ];
     let mut by_name: HashMap<_, Vec<Aggregate>> = HashMap::new();
     tables.into_iter().flatten().for_each(|of| by_name.entry(of.name).or_default().push(*of));

@@ -10,7 +10,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeClass, oids, sqlst
 use super::coerce::convert;
 use super::operator::is_integer;
 use super::routine::RoutineResolution;
-use super::rows::{ARRAY_BACKED_FUNCTIONS, wrap_in_unnest};
+use super::set_returning::{ARRAY_BACKED_FUNCTIONS, wrap_in_unnest};
 use super::{Binder, Scope, TypedExpr};
 use crate::aggregates::WindowFunction;
 use crate::expr::cast::Context;

@@ -206,7 +206,7 @@ impl Binder<'_> {
         Ok(ty)
     }
 
-    /// Like `ordered`, for sort and grouping keys. If implicit collations conflict, fails with 42P21 and names them.
+    /// Like `comparison_type`, for sort and grouping keys. If implicit collations conflict, fails with 42P21 and names them.
     pub(super) fn sort_key_type(&self, ty: SqlType) -> SqlResult<SqlType> {
         let disagreement = self.disagreement.borrow();
         match &*disagreement {

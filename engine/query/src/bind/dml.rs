@@ -9,7 +9,7 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::assign::DmlScope;
-use super::foreign::ForeignKeyGraph;
+use super::foreign_keys::ForeignKeyGraph;
 use super::from::joined;
 use super::locking::{Locks, id_column, table_column};
 use super::partition::LeafTables;

@@ -13,9 +13,9 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::locking::{Locks, id_column, is_hidden, table_column};
+use super::privileges::read_privileges;
 use super::rel::{JoinKind, Rel};
-use super::rows::TableFunctions;
-use super::uses::read_privileges;
+use super::set_returning::TableFunctions;
 use super::{Binder, Scope, ScopeColumn, TypedExpr, undefined_table};
 use crate::expr::cast::Context;
 use crate::expr::{Call, Comparison, EvalCx, Expr};

@@ -10,8 +10,8 @@ use sextant_parser::ast::{ExprKind, GroupBy, GroupingItem};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::rel::{JoinKind, Rel};
-use super::rows::SetReturningCalls;
 use super::select::Output;
+use super::set_returning::SetReturningCalls;
 use super::{AggregateCall, Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::{Call, Expr};
 use crate::functions;

@@ -8,7 +8,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::assign::DmlScope;
 use super::dml::TargetRowSource;
-use super::foreign::ForeignKeyGraph;
+use super::foreign_keys::ForeignKeyGraph;
 use super::insert::InsertColumns;
 use super::locking::Locks;
 use super::partition::LeafTables;

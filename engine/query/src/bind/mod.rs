@@ -9,77 +9,77 @@
 //! | `collation` | collations |
 //! | `from`, `select`, `query`, `set`, `with`, `recursive` | queries |
 //! | `subquery` | subqueries in expressions, and row comparisons |
-//! | `around` | references to columns of enclosing queries |
+//! | `outer_refs` | references to columns of enclosing queries |
 //! | `presence` | whole-row references on the nullable side of outer joins |
-//! | `rows` | set-returning functions |
+//! | `set_returning` | set-returning functions |
 //! | `routine`, `variables` | calls of user-defined routines, and the variables inside them |
 //! | `aggregate`, `grouping`, `window`, `frame` | aggregates, GROUP BY and window functions |
-//! | `made`, `made_cast` | user-defined aggregates and casts |
+//! | `user_aggregate`, `user_cast` | user-defined aggregates and casts |
 //! | `locking` | FOR UPDATE and the other locking clauses |
 //! | `insert`, `conflict` | INSERT and ON CONFLICT |
-//! | `instead` | writes to views with INSTEAD OF triggers |
+//! | `instead_of` | writes to views with INSTEAD OF triggers |
 //! | `dml`, `merge`, `assign` | UPDATE and DELETE; MERGE; SET lists |
 //! | `partition` | scans of and writes to partitioned tables |
 //! | `trigger`, `system_trigger` | triggers |
-//! | `rules` | generated columns, CHECK constraints and index expressions |
+//! | `constraints` | generated columns, CHECK constraints and index expressions |
 //! | `alter` | expressions that ALTER TABLE evaluates for existing rows |
 //! | `rule` | actions of rules (CREATE RULE) |
 //! | `view`, `view_rows` | writes through views, and reads of views |
-//! | `notes` | annotations for deparsing a definition |
+//! | `deparse_notes` | annotations for deparsing a definition |
 //! | `domain` | domain constraints |
 //! | `types` | type names and user-defined types |
-//! | `foreign` | foreign key checks and actions |
-//! | `uses` | the privileges that a statement requires |
+//! | `foreign_keys` | foreign key checks and actions |
+//! | `privileges` | the privileges that a statement requires |
 //! | `policy` | row-level security |
 //! | `verify` | stored definitions, for `sextant check` |
 
 mod aggregate;
 mod alter;
-mod around;
 mod array;
 mod assign;
 mod call;
 mod coerce;
 mod collation;
-mod common;
+mod column_names;
 mod conflict;
+mod constraints;
+mod cte;
+mod deparse_notes;
 mod dml;
 mod domain;
 pub mod expr;
-mod figure;
-mod foreign;
+mod foreign_keys;
 mod frame;
 mod from;
 mod grouping;
 mod insert;
-mod instead;
+mod instead_of;
 mod locking;
-mod made;
-mod made_cast;
 mod merge;
 mod named;
-mod notes;
 mod operator;
+mod outer_refs;
 mod partition;
 mod policy;
 mod predicate;
 mod presence;
+mod privileges;
 mod query;
 mod recursive;
 mod rel;
 mod routine;
 mod row_fields;
-mod rows;
 mod rule;
-mod rules;
 mod select;
 mod set;
+mod set_returning;
 pub mod subquery;
 mod system_columns;
 mod system_trigger;
 mod trigger;
 mod types;
-mod uses;
+mod user_aggregate;
+mod user_cast;
 mod variables;
 mod verify;
 mod view;
@@ -93,24 +93,23 @@ use std::sync::Arc;
 
 pub use aggregate::AggregateCall;
 pub use collation::find_collation;
-pub use common::Cte;
+pub use column_names::implied_column_name;
 pub use conflict::{OnConflict, deferrable_arbiter, no_arbiter};
+pub use constraints::{BoundCheck, PartitionAncestor, PartitionConstraint, RowConstraints};
+pub use cte::Cte;
+pub(crate) use deparse_notes::{DeparseNotes, from_item_position};
 pub use dml::{BoundDelete, BoundUpdate, TargetRowSource};
-pub use figure::implied_column_name;
-pub use foreign::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
+pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
 pub use frame::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
 pub use insert::{BoundInsert, InsertSource, columns_named};
-pub use instead::BoundInsteadOf;
+pub use instead_of::BoundInsteadOf;
 pub(crate) use locking::spelled as spelled_lock;
-pub use made::{AggregateSupportCall, UserAggregate, UserAggregateFunctions};
 pub use merge::{BoundMerge, MergeAction, MergeWhenClause};
-pub(crate) use notes::{DeparseNotes, from_item_position};
 pub use partition::LeafTables;
 pub use policy::{PolicyCheck, RowSecurityChecks};
 pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
 pub use routine::{is_polymorphic, not_a_variable, resolve_assignment_target};
 pub use rule::rule_variables;
-pub use rules::{BoundCheck, PartitionAncestor, PartitionConstraint, RowConstraints};
 use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, ObjectAddress, PG_CATALOG, Relation, TableInfo, TypeInfo, ViewInfo,
     identifiers, limits,
@@ -125,6 +124,7 @@ pub(crate) use system_trigger::ALL as SYSTEM_TRIGGERS;
 pub use system_trigger::SystemTrigger;
 pub use trigger::{BoundTrigger, TriggerAction, Triggers};
 pub use types::{ResolvedType, find_type, undefined_type};
+pub use user_aggregate::{AggregateSupportCall, UserAggregate, UserAggregateFunctions};
 pub use variables::{
     Names as VariableNames, TransitionTable, VariableType, VariableUse, Variables, unassigned_record_error,
 };
@@ -226,7 +226,7 @@ pub struct Binder<'a> {
     /// The tables that the statement uses, with the lock mode that each needs.
     pub tables: Vec<(u32, TableLock)>,
     /// The enclosing query levels, innermost last. `from_base` is the index at which the items of the current FROM clause start.
-    around: Vec<around::OuterLevel>,
+    around: Vec<outer_refs::OuterLevel>,
     from_base: usize,
     /// The names that may be whole-row references in queries with outer joins.
     whole_rows: HashSet<String>,
@@ -263,7 +263,7 @@ pub struct Binder<'a> {
     pub spellings: Option<sextant_catalog::stored_expr::BinderResolutions>,
     /// Collects annotations while a definition is bound for deparsing.
     notes: Option<RefCell<DeparseNotes>>,
-    /// The variables of the enclosing routine. Each entry of `used` is a variable that the statement references, and becomes a
+    /// The variables of the enclosing routine. Each entry of `used_variables` is a variable that the statement references, and becomes a
     /// parameter.
     pub variables: Option<Arc<Variables>>,
     pub used_variables: Vec<VariableUse>,
@@ -272,9 +272,9 @@ pub struct Binder<'a> {
     /// The most recent conflict between implicit collations, reported if the result is later sorted or grouped.
     disagreement: RefCell<Option<SqlError>>,
     /// `session` is the role whose privileges apply to the statement, and `whose` the role for the part that is being bound.
-    session: uses::PrivilegeRole,
-    whose: uses::PrivilegeRole,
-    uses: RefCell<uses::RequiredPrivileges>,
+    session: privileges::PrivilegeRole,
+    whose: privileges::PrivilegeRole,
+    uses: RefCell<privileges::RequiredPrivileges>,
     /// Whether the query is bound only to describe its columns, as for CREATE VIEW, and will not run.
     pub describe_only: bool,
     /// Whether `session_replication_role` is `replica`. Set only if the bound statement depends on it.
@@ -301,7 +301,7 @@ impl<'a> Binder<'a> {
         };
         let params = declared.iter().map(known).collect::<SqlResult<_>>()?;
         let declared = declared.iter().map(|oid| view.type_info(*oid).cloned()).collect();
-        let whose = uses::privilege_role(&view, ctx.role());
+        let whose = privileges::privilege_role(&view, ctx.role());
         Ok(Binder { db: Some(db), params, declared, session: whose, whose, ..Binder::detached(ctx, view) })
     }
 

@@ -7,8 +7,8 @@ use sextant_parser::ast;
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlResult, SqlType};
 
+use super::constraints::{PartitionAncestor, PartitionConstraint, RowConstraints};
 use super::rel::Rel;
-use super::rules::{PartitionAncestor, PartitionConstraint, RowConstraints};
 use super::{Binder, Scope};
 use crate::expr::Expr;
 use crate::expr::cast::Context;

@@ -12,8 +12,8 @@ use sextant_catalog::{
 use sextant_parser::ast;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
+use super::privileges::WritePath;
 use super::rel::Rel;
-use super::uses::WritePath;
 use super::view::DmlTarget;
 use super::{Binder, DeparseNotes, Scope};
 use crate::expr::Expr;

@@ -8,7 +8,7 @@ use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType};
 
-use super::common::Cte;
+use super::cte::Cte;
 use super::{AggregateCall, Frame, WindowGroup};
 use crate::expr::{Expr, FunctionScanItem};
 use crate::system::SystemRelation;

@@ -670,7 +670,7 @@ impl Binder<'_> {
 }
 
 const AT_TOP: &str = "set-returning functions must appear at top level of FROM";
-/// An internal error message, which signals to `lone_value` that the expression needs a full query.
+/// An internal error message, which signals to `query_as_expression` that the expression needs a full query.
 const ONLY_QUERY: &str = "an expression that only a query can have";
 
 /// Returns the error `"x" is not a known variable`.

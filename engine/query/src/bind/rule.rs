@@ -9,7 +9,7 @@ use sextant_values::types::ROW_OF;
 use sextant_values::{RowField, RowShape, SqlResult, SqlType, sqlstate};
 
 use super::locking::Locks;
-use super::uses::privilege_role;
+use super::privileges::privilege_role;
 use super::{Binder, Scope, VariableNames, VariableType, Variables, undefined_table};
 use crate::rewrite::RULE_ROWS_ALIAS;
 

@@ -7,11 +7,11 @@ use sextant_parser::ast::{Distinct, ExprKind, Literal, SortBy, Target};
 use sextant_values::key::KeyOrder;
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::figure::output_name;
+use super::column_names::output_name;
 use super::locking::{Locks, is_hidden, is_id};
 use super::operator::symbol_of;
 use super::rel::{Rel, SortKey};
-use super::rows::SetReturningCalls;
+use super::set_returning::SetReturningCalls;
 use super::{Binder, BoundQuery, Scope, ScopeColumn, TypedExpr};
 use crate::Column;
 use crate::expr::Expr;

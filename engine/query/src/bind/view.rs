@@ -15,9 +15,9 @@ use sextant_values::types::ROW_OF;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::locking::{id_column, table_column};
+use super::privileges::{PrivilegeRole, WritePath};
 use super::rel::Rel;
 use super::system_columns::may_mention_system_columns;
-use super::uses::{PrivilegeRole, WritePath};
 use super::{Binder, BoundCheck, BoundQuery, Scope, ScopeColumn, undefined_table};
 use crate::expr::Expr;
 

@@ -10,9 +10,9 @@ use sextant_values::{Collation, Datum, SqlError, SqlResult, sqlstate};
 
 use super::from::{aliased, scope_from_columns};
 use super::locking::{Locks, is_hidden};
+use super::privileges::read_privileges;
 use super::rel::Rel;
 use super::select::returning_columns;
-use super::uses::read_privileges;
 use super::view::single_relation_query;
 use super::{Binder, BoundQuery, Scope, undefined_table};
 use crate::Column;

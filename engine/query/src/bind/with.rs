@@ -8,7 +8,7 @@ use sextant_parser::ast::{CommonTable, Statement, With};
 use sextant_parser::{Node, walk_query};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::common::Cte;
+use super::cte::Cte;
 use super::from::{renamed, scope_from_columns};
 use super::rel::{Rel, WorkingTable};
 use super::{Binder, BoundDelete, BoundInsert, BoundQuery, BoundUpdate, Scope};

@@ -1,6 +1,6 @@
 //! Deparses stored definitions (view queries, rule actions, policy conditions) into the SQL text that PostgreSQL would print.
 //!
-//! The stored text is bound again while the binder records what its names and values resolve to ([`Notes`]). The output expands
+//! The stored text is bound again while the binder records what its names and values resolve to ([`DeparseNotes`]). The output expands
 //! `*`, qualifies each column with its table, shows implicit casts and uses the current names of objects.
 //!
 //! | module | job |
@@ -10,14 +10,13 @@
 //! | `term`, `condition`, `call` | converting expressions to PostgreSQL's analyzed form |
 //! | `expression` | writing expressions |
 //! | `constant` | literals |
-//! | `alone` | standalone expressions |
+//! | `standalone` | standalone expressions |
 //! | `query`, `from`, `change` | writing queries, FROM clauses and data-modifying statements |
 //! | `routine` | function bodies |
 //! | `layout` | line breaks and indentation |
 //!
 //! Invariant: the output has the same meaning when it is parsed again with the session's search path.
 
-mod alone;
 mod call;
 mod change;
 mod condition;
@@ -29,16 +28,17 @@ mod names;
 mod query;
 mod relations;
 mod routine;
+mod standalone;
 mod term;
 
 use std::sync::Arc;
 
-pub(crate) use alone::{DeparseScope, constant, expression, index_key, policy};
 use relations::{QueryLevel, RangeEntry};
 use routine::Arguments;
 pub(crate) use routine::body;
 use sextant_catalog::{CatalogSnapshot, Relation, RuleInfo, ViewInfo, quoted, stored_expr};
 use sextant_values::{SqlResult, SqlType, TypeCatalog};
+pub(crate) use standalone::{DeparseScope, constant, expression, index_key, policy};
 
 use crate::bind::{Binder, DeparseNotes, rule_variables};
 use crate::expr::EvalCx;

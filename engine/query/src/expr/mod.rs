@@ -1,17 +1,17 @@
 //! Bound, typed expressions and their evaluation. Every operator and function is already resolved to a Rust function, so
 //! evaluation needs no lookups. Evaluation is synchronous and borrows values where it can.
 
-mod answer;
 mod domain;
-pub(crate) mod drawn;
 pub mod immutable;
+mod in_list;
 mod large_object;
-mod members;
 mod routine;
 pub mod row_codec;
-mod rows;
+mod set_returning;
 mod show;
+mod subquery_result;
 mod switch;
+pub(crate) mod volatile_memo;
 mod walk;
 
 use std::borrow::Cow;
@@ -20,19 +20,13 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use answer::{ListBuilder, SubqueryResult, ValueList};
 pub use domain::DomainRules;
-pub use drawn::{
-    ASSIGNED_XID_MEMO_KEY, CURRENT_SNAPSHOT_MEMO_KEY, EXPORT_SNAPSHOT_MEMO_KEY, VolatileMemo, crypt_memo_key,
-    large_object_memo_key, sequence_position,
-};
-pub(crate) use drawn::{next_value, set_value};
+pub use in_list::{InListItems, ListId, ValueSets};
 pub use large_object::LargeObjectOp;
-pub use members::{InListItems, ListId, ValueSets};
 pub use routine::{Callee, RoutineCall};
 pub use row_codec::bytes_of;
-pub(crate) use rows::ColumnMapping;
-pub use rows::{FunctionScanItem, RowsSource, SetReturningCall};
+pub(crate) use set_returning::ColumnMapping;
+pub use set_returning::{FunctionScanItem, RowsSource, SetReturningCall};
 use sextant_catalog::{CatalogSnapshot, NameResolver, SequenceInfo, TableInfo};
 use sextant_pages::btree::Tree;
 use sextant_tables::txn::Advisory;
@@ -40,8 +34,14 @@ pub(crate) use sextant_values::operators as arith;
 use sextant_values::operators::{Binary, Unary};
 pub use sextant_values::{Comparison, cast};
 use sextant_values::{Datum, EnumType, Formatting, RowShape, SqlError, SqlResult, SqlType, compare};
+pub use subquery_result::{ListBuilder, SubqueryResult, ValueList};
 pub(crate) use switch::Arm;
 pub use switch::Switch;
+pub use volatile_memo::{
+    ASSIGNED_XID_MEMO_KEY, CURRENT_SNAPSHOT_MEMO_KEY, EXPORT_SNAPSHOT_MEMO_KEY, VolatileMemo, crypt_memo_key,
+    large_object_memo_key, sequence_position,
+};
+pub(crate) use volatile_memo::{next_value, set_value};
 
 use super::subquery::{CorrelatedSubquery, SubPlan};
 use super::{OpenDatabase, SessionContext};
@@ -185,7 +185,7 @@ pub enum PendingCall {
     Lock(Advisory),
     /// Sleep for `pg_sleep`.
     Sleep(Duration),
-    /// Measure the size of a relation's B+trees. See [`drawn::size`].
+    /// Measure the size of a relation's B+trees. See [`volatile_memo::size`].
     RelationSize(u32, Vec<Tree>),
     /// Measure the size of a database.
     DatabaseSize(u32),
@@ -537,7 +537,7 @@ impl Quantified {
         let array = self.array.eval(row, cx)?;
         let Some(array) = array.as_array() else { return Ok(None) };
         if let Some(ty) = self.membership()
-            && let Some(set) = members::set_of_array(self.id, (&self.array, &array.items), ty, cx)?
+            && let Some(set) = in_list::set_of_array(self.id, (&self.array, &array.items), ty, cx)?
         {
             let found = set.contains(&*self.left.eval(row, cx)?, ty);
             return Ok(found.map(|found| found != self.all));

@@ -6,7 +6,7 @@ use sextant_values::{
 };
 
 use super::SessionFunction;
-use crate::expr::{EvalCx, drawn};
+use crate::expr::{EvalCx, volatile_memo};
 
 fn zone<'a>(cx: &'a EvalCx<'_>) -> &'a TimeZone {
     &cx.ctx.session().styles.timezone
@@ -31,7 +31,7 @@ fn random(bytes: &mut [u8]) -> SqlResult<&[u8]> {
 
 /// Implements `pgp_sym_encrypt`. The arguments are the text or bytes, a password and optional options.
 fn encrypted(cx: &crate::expr::EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    drawn::memoize_volatile(cx, "pgp_sym_encrypt", || {
+    volatile_memo::memoize_volatile(cx, "pgp_sym_encrypt", || {
         let mut chance = [0; pgp::RANDOM_BYTES];
         random(&mut chance)?;
         let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();
@@ -83,9 +83,9 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "transaction_timestamp", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.ctx.transaction_start))),
     function!(stable "statement_timestamp", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.ctx.statement_start))),
     function!(volatile "clock_timestamp", [] -> TIMESTAMPTZ, |cx, _| {
-        drawn::memoize_volatile(cx, "clock_timestamp", || Ok(Datum::TimestampTz(now_micros())))
+        volatile_memo::memoize_volatile(cx, "clock_timestamp", || Ok(Datum::TimestampTz(now_micros())))
     }),
-    function!(volatile "timeofday", [] -> TEXT, |cx, _| drawn::memoize_volatile(cx, "timeofday", || time_of_day(cx))),
+    function!(volatile "timeofday", [] -> TEXT, |cx, _| volatile_memo::memoize_volatile(cx, "timeofday", || time_of_day(cx))),
     function!(stable "localtimestamp", [] -> TIMESTAMP, |cx, _| {
         Ok(Datum::Timestamp(zone(cx).to_local(cx.ctx.transaction_start)))
     }),
@@ -103,13 +103,13 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(stable "age", [TIMESTAMP] -> INTERVAL, |cx, a| Ok(until_today(cx, &a[0]))),
     function!(stable "age", [TIMESTAMPTZ] -> INTERVAL, |cx, a| Ok(until_today(cx, &a[0]))),
-    function!(volatile "gen_random_uuid", [] -> UUID, |cx, _| drawn::memoize_volatile(cx, "gen_random_uuid", random_uuid)),
+    function!(volatile "gen_random_uuid", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "gen_random_uuid", random_uuid)),
     // These functions belong to the uuid-ossp and pgcrypto extensions, which frameworks expect to be available.
-    function!(volatile "uuid_generate_v4", [] -> UUID, |cx, _| drawn::memoize_volatile(cx, "uuid_generate_v4", random_uuid)),
-    function!(volatile "uuid_generate_v1", [] -> UUID, |cx, _| drawn::memoize_volatile(cx, "uuid_generate_v1", time_uuid)),
-    function!(volatile "uuid_generate_v1mc", [] -> UUID, |cx, _| drawn::memoize_volatile(cx, "uuid_generate_v1mc", time_uuid)),
+    function!(volatile "uuid_generate_v4", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "uuid_generate_v4", random_uuid)),
+    function!(volatile "uuid_generate_v1", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "uuid_generate_v1", time_uuid)),
+    function!(volatile "uuid_generate_v1mc", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "uuid_generate_v1mc", time_uuid)),
     function!(volatile "gen_random_bytes", [INT4] -> BYTEA, |cx, a| match a[0].as_i64() {
-        Some(count @ 1..=1024) => drawn::memoize_volatile(cx, "gen_random_bytes", || {
+        Some(count @ 1..=1024) => volatile_memo::memoize_volatile(cx, "gen_random_bytes", || {
             Ok(Datum::Bytea(random(&mut vec![0; count as usize])?.into()))
         }),
         _ => Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "Length not in range")),
@@ -118,11 +118,11 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "pgp_sym_encrypt", [TEXT, TEXT, TEXT] -> BYTEA, encrypted),
     function!(volatile "pgp_sym_encrypt_bytea", [BYTEA, TEXT] -> BYTEA, encrypted),
     function!(volatile "pgp_sym_encrypt_bytea", [BYTEA, TEXT, TEXT] -> BYTEA, encrypted),
-    function!(volatile "gen_salt", [TEXT] -> TEXT, |cx, a| drawn::memoize_volatile(cx, "gen_salt", || salt(&a[0], None))),
+    function!(volatile "gen_salt", [TEXT] -> TEXT, |cx, a| volatile_memo::memoize_volatile(cx, "gen_salt", || salt(&a[0], None))),
     function!(volatile "gen_salt", [TEXT, INT4] -> TEXT, |cx, a| {
-        drawn::memoize_volatile(cx, "gen_salt", || salt(&a[0], a[1].as_i64()))
+        volatile_memo::memoize_volatile(cx, "gen_salt", || salt(&a[0], a[1].as_i64()))
     }),
     function!(volatile "crypt", [TEXT, TEXT] -> TEXT, |cx, a| {
-        drawn::crypt(cx, a[0].as_str().unwrap_or_default(), a[1].as_str().unwrap_or_default())
+        volatile_memo::crypt(cx, a[0].as_str().unwrap_or_default(), a[1].as_str().unwrap_or_default())
     }),
 ];

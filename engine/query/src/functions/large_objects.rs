@@ -7,7 +7,7 @@ use sextant_values::functions::Function;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 use super::{SessionFunction, shown_acl};
-use crate::expr::{EvalCx, LargeObjectOp, drawn};
+use crate::expr::{EvalCx, LargeObjectOp, volatile_memo};
 
 fn int(datum: &Datum) -> i64 {
     datum.as_i64().unwrap_or_default()
@@ -25,7 +25,7 @@ fn bytes(datum: &Datum) -> Arc<[u8]> {
 }
 
 fn run_operation(cx: &EvalCx<'_>, wish: LargeObjectOp) -> SqlResult<Datum> {
-    drawn::large_object(cx, wish)
+    volatile_memo::large_object(cx, wish)
 }
 
 /// Narrows an offset to `integer` for the 32-bit functions. Fails if the offset is 2 GiB or more.

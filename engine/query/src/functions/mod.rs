@@ -6,6 +6,7 @@ mod assign;
 mod clock;
 mod counters;
 mod definitions;
+mod information_schema;
 mod keywords;
 mod large_objects;
 mod partition_condition;
@@ -16,7 +17,6 @@ mod routines;
 mod sequences;
 mod server;
 pub mod session;
-mod standard;
 pub mod system;
 mod transactions;
 mod trigrams;
@@ -25,6 +25,7 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 pub(crate) use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE};
+pub(crate) use information_schema::is_information_schema_function;
 pub use privileges::check_may_signal_session;
 pub(crate) use privileges::format_acl as shown_acl;
 pub use routines::body as routine_body;
@@ -35,7 +36,6 @@ use sextant_values::functions::{Body, RowsFunction};
 use sextant_values::{
     Datum, SqlError, SqlResult, SqlType, function, functions, like, matches, oids, sqlstate,
 };
-pub(crate) use standard::is_information_schema_function;
 pub(crate) use transactions::{FIRST_MULTIXACT_ID, frozen_id};
 
 use crate::expr::EvalCx;
@@ -85,7 +85,7 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|
         .chain(replication::ALL)
         .chain(server::ALL)
         .chain(counters::ALL)
-        .chain(standard::ALL)
+        .chain(information_schema::ALL)
         .chain(large_objects::ALL)
         .chain(transactions::ALL)
         .chain(trigrams::ALL)

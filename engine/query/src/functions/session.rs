@@ -12,7 +12,7 @@ use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, now_m
 
 use super::SessionFunction;
 use crate::database::sessions::undefined_database;
-use crate::expr::{EvalCx, drawn};
+use crate::expr::{EvalCx, volatile_memo};
 
 /// The maximum sleep time in seconds, which is about three centuries.
 const SLEEP_MAX_S: f64 = 1e10;
@@ -44,7 +44,7 @@ fn notify(cx: &EvalCx<'_>, channel: &Datum, payload: &Datum) -> SqlResult<Datum>
 
 fn sleep(cx: &EvalCx<'_>, seconds: f64) -> SqlResult<Datum> {
     let seconds = if seconds.is_nan() { 0.0 } else { seconds.clamp(0.0, SLEEP_MAX_S) };
-    drawn::sleep(cx, Duration::from_secs_f64(seconds))?;
+    volatile_memo::sleep(cx, Duration::from_secs_f64(seconds))?;
     nothing()
 }
 
@@ -85,12 +85,12 @@ fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> SqlResult<Datum> {
         return Ok(Datum::Int8(0));
     }
     // One row may request several sizes of the same table, so the memo key includes `part`.
-    drawn::size(cx, relation.wrapping_mul(4).wrapping_add(part as u32 + 1), trees).map(Datum::Int8)
+    volatile_memo::size(cx, relation.wrapping_mul(4).wrapping_add(part as u32 + 1), trees).map(Datum::Int8)
 }
 
 fn writer(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<(u32, u32)> {
     match cx.view()?.table(oid(&a[0])) {
-        Some(table) => drawn::row_writer(cx, table, a[1].as_i64().unwrap_or_default()),
+        Some(table) => volatile_memo::row_writer(cx, table, a[1].as_i64().unwrap_or_default()),
         None => Ok((0, 0)),
     }
 }
@@ -110,7 +110,7 @@ fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<Datum> {
     if !may_look && !view.inherits(role, READ_ALL_STATS) {
         return Err(cx.ctx.denied_on_database(&view, database));
     }
-    drawn::database_size(cx, database).map(Datum::Int8)
+    volatile_memo::database_size(cx, database).map(Datum::Int8)
 }
 
 /// Implements `pg_blocking_pids`: returns the sessions that block the session `pid`.
@@ -163,7 +163,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(volatile "setseed", [FLOAT8] -> VOID, |cx, a| set_seed(cx, &a[0])),
     function!(volatile "random", [] -> FLOAT8, |cx, _| {
-        drawn::memoize_volatile(cx, "random", || Ok(Datum::Float8(cx.ctx.random())))
+        volatile_memo::memoize_volatile(cx, "random", || Ok(Datum::Float8(cx.ctx.random())))
     }),
     // TABLESAMPLE ... REPEATABLE calls this with a row ID and the seed.
     function!("_chance_of_row", [INT8, FLOAT8] -> FLOAT8, |_, a| {
@@ -190,7 +190,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "_xmin_of_row", [OID, INT8] -> XID, |cx, a| writer(cx, a).map(|of| Datum::Oid(of.0))),
     function!(stable "_cmin_of_row", [OID, INT8] -> CID, |cx, a| writer(cx, a).map(|of| Datum::Oid(of.1))),
     // The `xmin` of a row that the current statement writes.
-    function!(volatile "_xmin_of_new_row", [] -> XID, |cx, _| drawn::write_id(cx).map(Datum::Oid)),
+    function!(volatile "_xmin_of_new_row", [] -> XID, |cx, _| volatile_memo::write_id(cx).map(Datum::Oid)),
     // The `tableoid` of a new row. The arguments are the partitioned table and the row's values.
     function!(stable "_table_of_new_row", variadic [OID, ANY] -> OID, |cx, a| table_of_row(cx, a)),
     // An INSERT assigns row IDs only after it has collected its rows.
@@ -199,7 +199,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     // This is 0 for a row that INSERT ... ON CONFLICT inserts. The executor replaces the call for an updated row.
     function!(volatile "_xmax_of_new_row", [] -> XID, |_, _| Ok(Datum::Oid(0))),
-    function!(volatile "pg_export_snapshot", [] -> TEXT, |cx, _| drawn::export_snapshot(cx)),
+    function!(volatile "pg_export_snapshot", [] -> TEXT, |cx, _| volatile_memo::export_snapshot(cx)),
     function!(stable "pg_relation_filenode", [REGCLASS] -> OID, |cx, a| {
         let there = cx.view()?.relation(oid(&a[0])).is_some();
         Ok(if there { Datum::Oid(oid(&a[0])) } else { Datum::Null })

@@ -5,7 +5,7 @@ use sextant_values::xid::{number, xid8};
 use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 
 use super::SessionFunction;
-use crate::expr::{EvalCx, drawn};
+use crate::expr::{EvalCx, volatile_memo};
 
 /// The first normal transaction ID. PostgreSQL reserves the lower IDs and gives them the maximum age.
 const FIRST_ID: u32 = 3;
@@ -33,7 +33,7 @@ fn running(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     if cx.db()?.is_replica() {
         return Err(SqlError::unsupported("pg_current_snapshot() or txid_current_snapshot() on a replica"));
     }
-    drawn::current_snapshot(cx)
+    volatile_memo::current_snapshot(cx)
 }
 
 /// Implements `pg_xact_status`. Returns NULL for a transaction from before the engine started, or more than about a million
@@ -54,17 +54,17 @@ fn status(cx: &EvalCx<'_>, id: u64) -> SqlResult<Datum> {
 
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_current_xact_id", [] -> XID8, |cx, _| {
-        drawn::transaction_id(cx).map(|id| xid8(id as u64))
+        volatile_memo::transaction_id(cx).map(|id| xid8(id as u64))
     }),
-    function!(stable "pg_current_xact_id_if_assigned", [] -> XID8, |cx, _| drawn::transaction_id_if_assigned(cx)),
+    function!(stable "pg_current_xact_id_if_assigned", [] -> XID8, |cx, _| volatile_memo::transaction_id_if_assigned(cx)),
     function!(stable "pg_current_snapshot", [] -> PG_SNAPSHOT, |cx, _| running(cx)),
     function!(volatile "pg_xact_status", [XID8] -> TEXT, |cx, a| {
         status(cx, number(a[0].as_i64().unwrap_or_default()))
     }),
     function!(stable "age", [XID] -> INT4, |cx, a| Ok(age(&a[0], FIRST_ID, frozen_id(cx)?))),
     function!(stable "mxid_age", [XID] -> INT4, |_, a| Ok(age(&a[0], FIRST_MULTIXACT_ID, FIRST_MULTIXACT_ID))),
-    function!(stable "txid_current", [] -> INT8, |cx, _| drawn::transaction_id(cx).map(Datum::Int8)),
-    function!(stable "txid_current_if_assigned", [] -> INT8, |cx, _| Ok(as_integer(&drawn::transaction_id_if_assigned(cx)?))),
+    function!(stable "txid_current", [] -> INT8, |cx, _| volatile_memo::transaction_id(cx).map(Datum::Int8)),
+    function!(stable "txid_current_if_assigned", [] -> INT8, |cx, _| Ok(as_integer(&volatile_memo::transaction_id_if_assigned(cx)?))),
     function!(stable "txid_current_snapshot", [] -> TXID_SNAPSHOT, |cx, _| running(cx)),
     function!(volatile "txid_status", [INT8] -> TEXT, |cx, a| {
         status(cx, a[0].as_i64().unwrap_or_default() as u64)

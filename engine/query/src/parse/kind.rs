@@ -10,7 +10,7 @@ use sextant_parser::ast::{
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::explain::ExplainOptions;
-use super::{ExecutedWithin, copy, executed, statement, tag};
+use super::{ExecutedWithin, copy, nested_execute, statement, tag};
 use crate::bind::spelled_lock;
 use crate::session::transaction_modes::{IsolationLevel, TransactionModes};
 use crate::statement::{
@@ -24,7 +24,7 @@ type ClassifiedStatement = (Kind, Option<Statement>);
 /// Classifies a statement parsed from `source`. Fails with 0A000 if the statement is not implemented.
 pub(super) fn of(source: &Arc<str>, tree: Statement) -> SqlResult<ClassifiedStatement> {
     let tree = explaining(selecting_into(tree));
-    if let Some(ast::Execute { name, args }) = executed::named(&tree) {
+    if let Some(ast::Execute { name, args }) = nested_execute::named(&tree) {
         let within = ExecutedWithin::of(tree);
         return Ok((Kind::Execute { name, parameters: parameters(source, args)?, within }, None));
     }

@@ -5,20 +5,20 @@
 //! | --- | --- |
 //! | `kind` | classifies statements |
 //! | `copy` | the options of COPY |
-//! | `executed` | EXECUTE nested in another statement |
+//! | `nested_execute` | EXECUTE nested in another statement |
 //! | `tag` | command tags |
 
 mod copy;
-mod executed;
 pub mod explain;
 mod kind;
+mod nested_execute;
 pub mod tag;
 
 use std::sync::Arc;
 
 pub use copy::select_from_table;
-pub use executed::ExecutedWithin;
 pub use kind::{boolean_option, setting_value};
+pub use nested_execute::ExecutedWithin;
 use sextant_parser::{SyntaxError, ast};
 use sextant_values::{SqlError, SqlResult};
 

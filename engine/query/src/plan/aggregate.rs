@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use sextant_values::Datum;
 
-use super::failing::call_may_fail;
+use super::fallibility::call_may_fail;
 use super::pushdown::keeps_groups_whole;
-use super::{Aggregation, Plan, Request, build_remapped, extreme, filtered, precompute_in_projection};
+use super::{Aggregation, Plan, Request, build_remapped, filtered, min_max, precompute_in_projection};
 use crate::bind::{AggregateCall, Rel};
 use crate::expr::Expr;
 
@@ -25,7 +25,7 @@ pub(super) fn build(input: Rel, mut of: Aggregation, mut request: Request) -> Pl
         let keys: Vec<Expr> = of.keys.iter().map(|(key, _)| key.clone()).collect();
         below.iter_mut().for_each(|filter| filter.substitute(&keys));
     }
-    let plan = extreme::plan_min_max(&input, &of).unwrap_or_else(|| over_rows(input, of, below));
+    let plan = min_max::plan_min_max(&input, &of).unwrap_or_else(|| over_rows(input, of, below));
     match columns {
         Some(columns) => filtered(Plan::Project(Box::new(plan), Arc::new(columns)), above),
         None => filtered(plan, above),

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use sextant_values::SqlType;
 
 use super::apply::Lateral;
-use super::moved::RemappedPlan;
 use super::pushdown::implied;
+use super::remapped::RemappedPlan;
 use super::{Join, Plan, Request, apply, filtered, lookup, order};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};

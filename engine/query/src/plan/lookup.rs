@@ -10,7 +10,7 @@ use sextant_catalog::TableInfo;
 
 use super::access::Access;
 use super::apply::parameterize_condition;
-use super::{Apply, Plan, Request, access, moved};
+use super::{Apply, Plan, Request, access, remapped};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
 
@@ -26,7 +26,7 @@ pub struct Lookup {
 }
 
 /// Plans the index lookup for a join's right side, if an index fits. `conditions` refer to the columns of both sides. The plan
-/// returns the same columns as the hash strategy ([`moved::kept`]).
+/// returns the same columns as the hash strategy ([`remapped::kept`]).
 pub(super) fn build(
     kind: JoinKind,
     right: &Rel,
@@ -60,8 +60,8 @@ pub(super) fn build(
     }
     let request = Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
     let plan = super::build(right.clone(), request);
-    let (plan, right_width) = match moved::narrowed_columns(needed) {
-        Some(kept) => (moved::with_columns(plan, &kept), kept.len()),
+    let (plan, right_width) = match remapped::narrowed_columns(needed) {
+        Some(kept) => (remapped::with_columns(plan, &kept), kept.len()),
         None => (plan, right.width()),
     };
     Some(Lookup {

@@ -7,25 +7,25 @@
 mod access;
 mod aggregate;
 mod apply;
+mod decorrelate_aggregate;
 mod estimate;
 pub mod explain;
-mod extreme;
-mod failing;
-mod grouped;
+mod fallibility;
 mod implies;
+mod instrumentation;
 mod inverted;
 mod join;
-mod late;
-mod literal;
 mod lookup;
-mod moved;
+mod min_max;
 mod order;
+mod postpone_volatile;
 mod prune;
 mod pushdown;
+mod remapped;
 mod selectivity;
 mod subplan;
 mod term;
-mod watch;
+mod unoptimized;
 mod window;
 
 use std::sync::Arc;
@@ -34,16 +34,16 @@ pub use access::{Access, Bounds, IndexAccess, KeyValues};
 pub(crate) use estimate::{Estimate, estimate};
 pub use explain::{ExplainOutput, Format, Value};
 pub(crate) use implies::implies;
+pub use instrumentation::{Instrumentation, NodeStatistics, millis};
 pub use inverted::{InvertedAccess, InvertedQuery};
 pub use lookup::Lookup;
 pub use prune::Pruning;
 use sextant_catalog::{Partitions, TableInfo};
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType, TextOrder};
-pub use watch::{Instrumentation, NodeStatistics, millis};
 
 use self::apply::Lateral;
-use self::moved::RemappedPlan;
+use self::remapped::RemappedPlan;
 use self::subplan::AsJoin;
 use super::bind::{
     AggregateCall, Cte, JoinKind, LockMark, Rel, RowLocking, SetOperation, SortKey, WindowGroup, WorkingTable,
@@ -152,7 +152,7 @@ pub enum Plan {
     Sort(Box<Plan>, Arc<Vec<SortKey>>),
     /// Row locking. The input is shared because a concurrently updated row is rechecked by running it again.
     Lock(Arc<Plan>, Arc<Vec<LockMark>>),
-    /// See [`Rel::Copied`].
+    /// See [`Rel::RowCopy`].
     Copied(Box<Plan>, String),
     /// The input, the LIMIT count and the OFFSET count.
     Limit(Box<Plan>, Option<Arc<Expr>>, Option<Arc<Expr>>),
@@ -234,7 +234,7 @@ impl Request {
 pub fn plan(rel: Rel, rewrites: Rewrites) -> Plan {
     match rewrites {
         Rewrites::On => whole(rel),
-        Rewrites::Off => literal::build(rel),
+        Rewrites::Off => unoptimized::build(rel),
     }
 }
 
@@ -247,7 +247,7 @@ fn whole(rel: Rel) -> Plan {
 pub fn plan_columns(rel: Rel, needed: Vec<bool>, rewrites: Rewrites) -> Plan {
     match rewrites {
         Rewrites::On => build(rel, Request { needed: Some(needed), ..Request::default() }),
-        Rewrites::Off => literal::build(rel),
+        Rewrites::Off => unoptimized::build(rel),
     }
 }
 
@@ -325,11 +325,11 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             filtered(plan, request.filters)
         }
         Rel::WorkTableScan(table) => filtered(Plan::WorkTableScan(table), request.filters),
-        Rel::Sort(input, keys) => match late::above_sort(*input, keys) {
+        Rel::Sort(input, keys) => match postpone_volatile::above_sort(*input, keys) {
             Rel::Sort(input, keys) => sort(*input, keys, request),
             rel => build(rel, request),
         },
-        Rel::Limit { input, limit, offset } => match late::above_limit(*input, limit, offset) {
+        Rel::Limit { input, limit, offset } => match postpone_volatile::above_limit(*input, limit, offset) {
             Rel::Limit { input, limit, offset } => {
                 let filters = request.keep_filters(input.width());
                 let plan = build(*input, request);
@@ -405,7 +405,7 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
             Some(AsJoin { kind, right, on }) => {
                 rel = Rel::Join { kind, left: Box::new(rel), right: Box::new(right), on: Some(on) };
             }
-            None => match grouped::as_grouped_join(&condition, width) {
+            None => match decorrelate_aggregate::as_grouped_join(&condition, width) {
                 Some(grouped) => rel = grouped.join(rel, width),
                 None => plain.push(condition),
             },

@@ -1,4 +1,4 @@
-//! Partition pruning. Constants exclude partitions at plan time, and values known only at run time (parameters, `now()`) exclude
+//! Partition pruning. Constants exclude partitions at plan time, and values known only at run time (parameters, `prune_at_run_time()`) exclude
 //! more.
 
 use std::cmp::Ordering;

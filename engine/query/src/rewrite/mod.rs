@@ -8,24 +8,24 @@
 //! | --- | --- |
 //! | `rows` | the query that returns `old` and `new` |
 //! | `action` | turns an action into a standalone statement |
-//! | `own` | restricts the original statement |
-//! | `spell` | expands `*` in an action before it is stored |
+//! | `original` | restricts the original statement |
+//! | `expand_star` | expands `*` in an action before it is stored |
 //! | `tree` | syntax tree constructors |
 
 mod action;
-mod own;
+mod expand_star;
+mod original;
 mod rows;
-mod spell;
 mod tree;
 
 use std::sync::Arc;
 
+pub use expand_star::expand_rule_stars;
 pub(crate) use rows::RULE_ROWS_ALIAS;
 use rows::RuleTargetStatement;
 use sextant_catalog::{PrivilegeSet, Relation, RuleInfo, TriggerEventSet};
 use sextant_parser::ast::{ObjectName, Query, Statement, Target};
 use sextant_values::{SqlError, SqlResult, sqlstate};
-pub use spell::expand_rule_stars;
 
 use crate::bind::Binder;
 

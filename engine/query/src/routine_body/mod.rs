@@ -1,6 +1,6 @@
 //! Parses routine bodies, once per definition, and caches the result with the definition.
 
-mod choice;
+mod case_expr;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -60,7 +60,7 @@ pub(crate) fn body_as_query(routine: &RoutineInfo) -> Option<Query> {
         Kind::Block(function) => {
             // A recursive function would be expanded repeatedly.
             let own_call = format!("{}(", routine.name);
-            let text = choice::as_query(&function.block, routine.result.ty)
+            let text = case_expr::as_query(&function.block, routine.result.ty)
                 .filter(|text| !text.contains(&own_call))?;
             sextant_parser::parse_query(&text).ok()
         }

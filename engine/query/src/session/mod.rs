@@ -272,7 +272,7 @@ pub struct SessionContext {
     triggers: u32,
     /// The event that fired the running event trigger.
     event: Option<Arc<CatalogEvent>>,
-    /// The number of setting changes that the running routine has applied. `own_path` holds the routine's own `search_path`, with
+    /// The number of setting changes that the running routine has applied. `routine_path` holds the routine's own `search_path`, with
     /// that number at the time it was set.
     pub changes_seen: u64,
     pub(crate) routine_path: Option<(u64, Arc<str>)>,

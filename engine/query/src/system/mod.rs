@@ -19,7 +19,7 @@
 //! | `ownership` | ownership and privileges |
 //! | `replication` | replicas and their lag |
 //! | `locks` | locks and statement statistics |
-//! | `search` | text search configurations and dictionaries |
+//! | `text_search` | text search configurations and dictionaries |
 //! | `statistics` | table and index statistics |
 //! | `views` | the system views defined in SQL |
 //! | `typed_views`, `privilege_views`, `usage_views` | more `information_schema` views: data types, privileges, usage |
@@ -42,8 +42,8 @@ pub mod procedures;
 mod relations;
 mod replication;
 mod roles;
-mod search;
 mod statistics;
+mod text_search;
 pub(crate) mod typed_views;
 mod types;
 pub(crate) mod usage_views;
@@ -93,7 +93,7 @@ static ALL: LazyLock<BTreeMap<&'static str, SystemRelation>> = LazyLock::new(|| 
         extensions::ALL,
         roles::ALL,
         policies::ALL,
-        search::ALL,
+        text_search::ALL,
         statistics::ALL,
         locks::ALL,
         replication::ALL,

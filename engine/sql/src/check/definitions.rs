@@ -9,7 +9,7 @@ use sextant_catalog::{
 use sextant_executor::Cx;
 use sextant_query::bind::{Binder, rule_variables};
 use sextant_query::{OpenDatabase, SessionContext};
-use sextant_tables::turn;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 
 use super::{Finding, as_json};
@@ -40,7 +40,7 @@ pub(super) async fn check(cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
     relations.sort_by_key(|relation| relation.oid());
     for relation in relations {
         checker.relation(relation);
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
     }
     let mut types: Vec<&Arc<TypeInfo>> = view.types().collect();
     types.sort_by_key(|info| info.oid);
@@ -54,7 +54,7 @@ pub(super) async fn check(cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
             _ => Ok(()),
         };
         checker.routine(routine, body);
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
     }
     Ok(vec![Datum::Int8(checker.checked), as_json(checker.findings)])
 }

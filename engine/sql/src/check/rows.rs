@@ -9,8 +9,8 @@ use sextant_executor::{
 use sextant_query::SessionContext;
 use sextant_query::bind::{Binder, ForeignKeyLink, RowConstraints};
 use sextant_tables::table::{RowBatch, RowId, TableScan};
-use sextant_tables::turn;
 use sextant_tables::txn::{Snapshot, TableLock};
+use sextant_tables::yielding;
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, text_of};
 
 use super::{Finding, as_json, describe, indexes};
@@ -62,7 +62,7 @@ pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut Cx<'_>) -
                 }
                 Err(error) => return Err(error),
             }
-            turn::yield_if_due_amortized().await;
+            yielding::yield_if_due_amortized().await;
         }
     }
     Ok(vec![Datum::Int8(count), Datum::Null, as_json(findings)])

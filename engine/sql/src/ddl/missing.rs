@@ -37,7 +37,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Like `skip_or`, for an object that belongs to a relation. Also skips if the relation itself is missing.
+    /// Like `skip_or_fail`, for an object that belongs to a relation. Also skips if the relation itself is missing.
     pub(super) fn skip_missing_on(&mut self, error: SqlError, skip: bool) -> SqlResult<()> {
         let is_missing = matches!(error.sqlstate, sqlstate::UNDEFINED_OBJECT | sqlstate::UNDEFINED_TABLE);
         if !(skip && is_missing) {

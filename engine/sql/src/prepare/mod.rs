@@ -3,27 +3,27 @@
 //! | module | job |
 //! | --- | --- |
 //! | `task` | the plan for each kind of statement |
-//! | `copied` | the query of COPY TO |
+//! | `copy_to` | the query of COPY TO |
 //! | `lock` | the locks taken before anything is read |
 //! | `execution` | one execution of a prepared statement |
 //! | `rule_steps` | statements rewritten by rules |
-//! | `secret` | hiding row values in error details |
-//! | `apart` | statements that manage their own transactions |
+//! | `error_redaction` | hiding row values in error details |
+//! | `own_transaction` | statements that manage their own transactions |
 
-mod apart;
-mod copied;
+mod copy_to;
+mod error_redaction;
 mod execution;
 mod lock;
+mod own_transaction;
 pub(crate) mod rule_steps;
-mod secret;
 mod task;
 
 use std::sync::Arc;
 
-pub use apart::{change_databases, create_database, index_concurrently, rename_database};
 pub use execution::{Execution, execute};
 use lock::lock_for_planning;
 pub(crate) use lock::lock_tables;
+pub use own_transaction::{change_databases, create_database, index_concurrently, rename_database};
 use sextant_catalog::{CatalogSnapshot, NameResolver, RoutineInfo, is_temporary};
 use sextant_executor::subquery::InitPlans;
 use sextant_parser::ast;
@@ -298,8 +298,8 @@ async fn bind(
     if let Some(relation) = statement.rule_expansion.as_ref().and_then(|fired| fired.privilege_relation()) {
         binder.use_rule_owner_privileges(relation);
     }
-    copied::check_copied(statement, tree)?;
-    let given = copied::query_without_generated_columns(&binder, statement)?;
+    copy_to::check_copied(statement, tree)?;
+    let given = copy_to::query_without_generated_columns(&binder, statement)?;
     let tree = given.as_ref().unwrap_or(tree);
     let bound = match tree {
         ast::Statement::Query(query) if statement.returns_row_ids => binder

@@ -7,7 +7,7 @@ use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::ast::ColumnTarget;
 use sextant_parser::plpgsql::{Fragment, Statement, StatementKind as K};
 use sextant_query::parse::parse;
-use sextant_tables::turn;
+use sextant_tables::yielding;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::frame::{Slot, SlotType};
@@ -99,7 +99,7 @@ impl Runner<'_> {
     ) -> SqlResult<Flow> {
         loop {
             // Yield explicitly, because an empty loop body never would.
-            turn::yield_if_due().await;
+            yielding::yield_if_due().await;
             if let Some(condition) = condition
                 && !self.condition(condition).await?
             {
@@ -145,7 +145,7 @@ impl Runner<'_> {
         let place = self.frame.declare(Slot::new(variable, holds, Datum::Null));
         let mut leads = Flow::Next;
         while if reverse { number >= last } else { number <= last } {
-            turn::yield_if_due_amortized().await;
+            yielding::yield_if_due_amortized().await;
             any = true;
             self.frame.slots[place].value = Datum::Int4(number);
             match loop_control(self.inner(body).await?, label) {
@@ -271,7 +271,7 @@ impl Runner<'_> {
         let of = if slice == 0 { element } else { ty };
         let (mut any, mut leads) = (false, Flow::Next);
         for part in array.items.chunks(size.max(1)) {
-            turn::yield_if_due_amortized().await;
+            yielding::yield_if_due_amortized().await;
             any = true;
             let value = match (slice, part) {
                 (0, [one]) => one.clone(),

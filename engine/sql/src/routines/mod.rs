@@ -22,13 +22,12 @@
 //! | `procedure` | the OUT parameters of CALL |
 //! | `raise`, `conditions` | raising and catching errors |
 //! | `settings` | settings changed while a routine runs |
-//! | `ending` | COMMIT, ROLLBACK and SET TRANSACTION |
+//! | `transaction_control` | COMMIT, ROLLBACK and SET TRANSACTION |
 
 mod block;
 mod check;
 mod conditions;
 mod cursor;
-mod ending;
 mod evaluate;
 mod frame;
 mod loops;
@@ -41,6 +40,7 @@ mod runner;
 mod settings;
 mod sql;
 mod statement;
+mod transaction_control;
 mod trigger;
 
 use std::sync::Arc;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{NameResolver, ObjectAddress, RoutineInfo, RowBatch, signature};
-use sextant_executor::modify::loading;
+use sextant_executor::modify::bulk_insert;
 use sextant_executor::{Cx, ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::plpgsql::Conflict;
 use sextant_query::expr::Callee;
@@ -94,7 +94,7 @@ pub(super) async fn run(
 ) -> SqlResult<Outcome> {
     let routine = &callee.routine;
     // Finish any pending bulk load, because the routine may read rows that the statement has inserted.
-    loading::flush_pending_keys(cx.txn).await?;
+    bulk_insert::flush_pending_keys(cx.txn).await?;
     if check::implements(routine) {
         let rows = Box::pin(check::run(routine, &args, cx)).await?;
         return Ok(Outcome { value: Datum::Null, rows: Some(rows) });

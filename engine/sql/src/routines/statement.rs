@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_catalog::RowBatch;
 use sextant_parser::plpgsql::{Fragment, Statement, StatementKind as K};
 use sextant_query::parse::parse;
-use sextant_tables::turn;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 use sextant_volume::BoxFuture;
 
@@ -28,7 +28,7 @@ pub(super) enum Flow {
 
 impl Runner<'_> {
     pub(super) async fn statement(&mut self, statement: &Statement) -> SqlResult<Flow> {
-        turn::yield_if_due_amortized().await;
+        yielding::yield_if_due_amortized().await;
         self.follow_settings()?;
         self.has_just_begun &= matches!(statement.kind, K::Sql { .. });
         match &statement.kind {

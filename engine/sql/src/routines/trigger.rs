@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{CatalogEvent, RoutineInfo, TriggerFiringTime, signature};
 use sextant_executor::Cx;
-use sextant_executor::modify::loading;
+use sextant_executor::modify::bulk_insert;
 use sextant_executor::routines::TriggerCall;
 use sextant_query::routine_body::{Kind, parsed_body};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
@@ -16,7 +16,7 @@ use super::runner::{ResultSpec, Runner, apply_role_and_settings};
 /// Calls the function of a trigger and returns its row, or `None` for NULL.
 pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
     // Finish any pending bulk load, because the trigger may read rows that the statement has inserted.
-    loading::flush_pending_keys(cx.txn).await?;
+    bulk_insert::flush_pending_keys(cx.txn).await?;
     let code = parsed_body(fired.routine)?;
     let Kind::Block(function) = &code.kind else {
         return Err(SqlError::internal("a trigger function that is not in PL/pgSQL"));

@@ -23,7 +23,7 @@ type Entry<P> = (Vec<u8>, P);
 const OVERHEAD: usize = 64;
 
 /// More entries than this are sorted on a blocking thread, because the sort cannot yield and would exceed a [time
-/// slice](crate::turn).
+/// slice](crate::yielding).
 const SORTED_HERE: usize = 4096;
 
 fn held<P: Payload>((key, payload): &Entry<P>) -> usize {

@@ -7,17 +7,17 @@ use sextant_pages::buffer::StorageError;
 use sextant_values::row::has_large;
 use sextant_values::{SqlError, SqlResult};
 
-use super::ahead::TreePrefetch;
 use super::index::{entry_key, split_entry};
 use super::leaves::copy_rows;
+use super::prefetch::TreePrefetch;
 use super::run::put_run;
 use super::scan::row_of;
 use super::values::is_value;
 use super::{Index, KeyOf, NewKeys, RowBatch, RowId, Table, TableScan};
 use crate::spill::{Budget, Payload, Sorted, Sorter};
-use crate::turn;
 use crate::txn::version::Header;
 use crate::txn::{Outcome, Transaction, TxId, TxnError};
+use crate::yielding;
 
 /// An index entry that is waiting to be written.
 struct Entry {
@@ -147,7 +147,7 @@ impl Index {
         let mut batch = RowBatch::new();
         while scan.next_batch(table, &mut batch).await? {
             for (row, bytes) in batch.iter() {
-                turn::yield_if_due().await;
+                yielding::yield_if_due().await;
                 let KeyOf::One(key_of) = &self.key_of else { return Ok(()) };
                 let key = match has_large(bytes) {
                     true => {
@@ -175,7 +175,7 @@ impl Index {
         while let Some(start) = from {
             from = leaf.read(table, start).await?;
             for (row, value) in leaf.rows() {
-                turn::yield_if_due_amortized().await;
+                yielding::yield_if_due_amortized().await;
                 if let Some((header, bytes)) = Header::split(value)
                     && Some(header.txid) == writer
                     && header.undo.is_none()
@@ -246,7 +246,7 @@ impl Index {
         value: &[u8],
         out: &mut Vec<Entry>,
     ) -> Result<Option<TxId>, TxnError> {
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
         let horizon = table.system.horizon();
         let (found, writer) = table
             .system
@@ -317,7 +317,7 @@ impl LeafRows {
         table: &Table,
         from: Bound<Vec<u8>>,
     ) -> Result<Option<Bound<Vec<u8>>>, TxnError> {
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
         let pool = table.system.pool();
         let step = || {
             self.bytes.clear();

@@ -13,9 +13,9 @@ use super::modify::Change;
 use super::run::put_run;
 use super::scan::row_of;
 use super::{RowBytes, RowId, Table, row_key};
-use crate::turn;
 use crate::txn::version::Header;
 use crate::txn::{Outcome, Transaction, TxnError};
+use crate::yielding;
 
 /// The versions of a row that a snapshot may still see, oldest first.
 type History = Vec<(Header, Vec<u8>)>;
@@ -74,7 +74,7 @@ impl Table {
 
     /// Returns the versions of a stored row that a snapshot may still see, which may be none.
     async fn history(&self, row: RowId, value: &[u8]) -> Result<History, TxnError> {
-        turn::yield_if_due_amortized().await;
+        yielding::yield_if_due_amortized().await;
         let horizon = self.system.horizon();
         let step = || {
             let mut history = History::new();

@@ -10,11 +10,11 @@ use tokio::sync::MutexGuard;
 use super::garbage::{Candidate, GarbageKind};
 use super::unique::Conflict;
 use super::{RowId, Table};
-use crate::turn;
-use crate::txn::runs::BulkInsertMark;
+use crate::txn::bulk_inserts::BulkInsertMark;
 use crate::txn::version::Header;
 use crate::txn::visibility::split;
 use crate::txn::{KeyRange, LockWait, Transaction, TxnError};
+use crate::yielding;
 
 /// The key of one row in an index.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -295,7 +295,7 @@ impl Index {
     }
 
     pub(super) async fn put_entry(&self, table: &Table, entry: &[u8]) -> Result<(), TxnError> {
-        turn::yield_if_due_amortized().await;
+        yielding::yield_if_due_amortized().await;
         let step = |mtr: &mut sextant_pages::mtr::MiniTxn<'_>| {
             self.tree.edit(mtr, entry, |found, _| {
                 let edit = if found.is_some() { Edit::Keep } else { Edit::Put(Vec::new()) };

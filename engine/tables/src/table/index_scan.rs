@@ -9,8 +9,8 @@ use sextant_values::key::after_prefix;
 
 use super::index::split_entry;
 use super::{Index, RowBatch, Table};
-use crate::turn;
 use crate::txn::{KeyRange, Snapshot, SsiHandle, TxnError};
+use crate::yielding;
 
 /// A forward or backward scan of the index entries in a key range. Entries may be stale: the caller must fetch each row with a
 /// snapshot taken *before* the scan began, and recheck its key.
@@ -88,7 +88,7 @@ impl IndexScan {
                 }
             }
         }
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
         if let Resume::Continue(next) = resume {
             self.from = Some(next);
         }

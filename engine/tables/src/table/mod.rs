@@ -3,7 +3,7 @@
 //! A table is a tree that maps a row id (u64 BE) to a version header and the row's bytes. The bytes are opaque to this layer,
 //! except for the list of out-of-line large values, which are stored after all rows (`values`). Every index, including the primary
 //! key, is a tree whose keys are the memcmp-encoded columns followed by the row id (u64 BE), with empty values. A row id is not
-//! reused while anything still refers to it. An index may have several entries for one row (`several`).
+//! reused while anything still refers to it. An index may have several entries for one row (`multi_key`).
 //!
 //! Invariants:
 //! - A row is written before its index entries, because vacuum removes any entry whose row has no version with that key.
@@ -11,7 +11,6 @@
 //!   row and check both its visibility and its key.
 //! - A transaction that changes a row holds the row lock ([`crate::txn::RowLock`]) from before the change until it ends.
 
-mod ahead;
 mod batch;
 mod build;
 mod cleaner;
@@ -22,13 +21,14 @@ mod index_scan;
 mod key_share;
 mod leaves;
 mod modify;
+mod multi_key;
 mod postings;
+mod prefetch;
+mod pushdown;
 mod row_id;
 mod rows;
 mod run;
 mod scan;
-mod selecting;
-mod several;
 mod sweep;
 mod unique;
 mod vacuum;
@@ -39,8 +39,6 @@ mod tests;
 
 use std::fmt;
 use std::sync::Arc;
-
-use sextant_pages::btree::{Tree, max_value};
 
 pub use batch::RowBatch;
 pub use build::BuildError;
@@ -54,6 +52,7 @@ pub use row_id::RowId;
 pub(crate) use row_id::{RowIds, row_key};
 pub use run::NewKeys;
 pub use scan::TableScan;
+use sextant_pages::btree::{Tree, max_value};
 pub use sextant_redo::excerpt;
 pub use vacuum::VacuumReport;
 pub use values::MAX_KEY_SOURCE;

@@ -1,6 +1,7 @@
 //! Locking, updating and deleting rows.
 
-use std::ops::ControlFlow::{self, Break, Continue};
+use std::ops::ControlFlow;
+use std::ops::ControlFlow::{Break, Continue};
 
 use sextant_pages::btree::Edit;
 use sextant_pages::buffer::{Step, StorageError};
@@ -9,10 +10,10 @@ use sextant_redo::Lsn;
 
 use super::garbage::{Candidate, GarbageKind};
 use super::{RowBytes, RowId, Table, row_key};
-use crate::turn;
 use crate::txn::undo::{NewerVersion, UndoSlot, append, encode};
 use crate::txn::version::Header;
 use crate::txn::{KeyRange, LockWait, Outcome, OwnTxIds, RowLock, Transaction, TxId, TxnError};
+use crate::yielding;
 
 /// The state in which [`Table::lock_row`] found a row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -264,7 +265,7 @@ impl Table {
     pub(super) async fn apply(&self, txn: &mut Transaction, change: Change<'_>) -> Result<(), TxnError> {
         let Change { row, new, .. } = change;
         txn.changed(&self.tree, row.0);
-        turn::yield_if_due_amortized().await;
+        yielding::yield_if_due_amortized().await;
         let mut undo = Vec::new();
         loop {
             let slot = txn.undo_slot().await?;

@@ -7,10 +7,10 @@ use sextant_pages::mtr::MiniTxn;
 
 use super::run::put_run;
 use super::{RowBytes, RowId, Table, row_key};
-use crate::turn;
 use crate::txn::version::{HEADER, Header};
 use crate::txn::visibility::VisibilityResult;
 use crate::txn::{KeyRange, Outcome, Snapshot, Transaction, TxId, TxnError};
+use crate::yielding;
 
 impl Table {
     /// Inserts a row. The caller must insert its index entries afterward ([`super::Index::insert`]).
@@ -89,7 +89,7 @@ impl Table {
     }
 
     async fn put_new(&self, id: u64, value: &[u8]) -> Result<(), TxnError> {
-        turn::yield_if_due_amortized().await;
+        yielding::yield_if_due_amortized().await;
         let key = row_key(id);
         let step = |mtr: &mut MiniTxn<'_>| {
             self.tree.edit(mtr, &key, |old, _| {
@@ -114,7 +114,7 @@ impl Table {
         near: &mut Near,
         out: &mut Vec<u8>,
     ) -> Result<bool, TxnError> {
-        turn::yield_if_due_amortized().await;
+        yielding::yield_if_due_amortized().await;
         if let Some(tracked) = &snapshot.tracked {
             tracked.reads(self.oid, &KeyRange::numbers(row.0..row.0 + 1))?;
         }

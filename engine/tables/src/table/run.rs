@@ -10,8 +10,8 @@ use sextant_redo::PAGE_SIZE;
 
 use super::index::split_entry;
 use super::{Index, RowId, Table};
-use crate::turn;
 use crate::txn::{KeyRange, Transaction, TxnError};
+use crate::yielding;
 
 /// A run that logs more than this many bytes may need several new pages.
 const FEW_PAGES: u64 = 2 * PAGE_SIZE as u64;
@@ -26,7 +26,7 @@ const ROW: usize = 8;
 pub(super) async fn put_run(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]) -> Result<(), TxnError> {
     let mut rest = run;
     while !rest.is_empty() {
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
         let log = run_log(rest);
         if log > FEW_PAGES {
             space::read_free(pool, (log / PAGE_SIZE as u64) as usize + 1).await?;
@@ -47,7 +47,7 @@ async fn put_unique_run(
 ) -> Result<Vec<usize>, TxnError> {
     let (mut at, mut refused) = (0, Vec::new());
     while at < run.len() {
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
         let rest = &run[at..];
         let mut here = Vec::new();
         let step = |mtr: &mut MiniTxn<'_>| {
@@ -171,7 +171,7 @@ impl NewKeys {
         let order = |a: &Place, b: &Place| a.order(b, bytes);
         let mut parts = vec![&mut places[..]];
         while let Some(part) = parts.pop() {
-            turn::yield_if_due().await;
+            yielding::yield_if_due().await;
             if part.len() <= SORTED_AT_ONCE {
                 part.sort_unstable_by(order);
                 continue;

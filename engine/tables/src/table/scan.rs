@@ -9,13 +9,13 @@ use sextant_pages::buffer::StorageError;
 use sextant_redo::PAGE_SIZE;
 use sextant_redo::excerpt::{ROWS_END, Selection, row_from};
 
-use super::ahead::ReadAhead;
-use super::selecting::PushdownScan;
+use super::prefetch::ReadAhead;
+use super::pushdown::PushdownScan;
 use super::values::is_value;
 use super::{RowBatch, RowId, Table, row_key};
-use crate::turn;
 use crate::txn::version::Header;
 use crate::txn::{KeyRange, Outcome, Snapshot, TransactionSystem, TxId, TxnError};
+use crate::yielding;
 
 /// A sequential scan in row id order. It returns exactly the rows visible to its snapshot, regardless of concurrent changes.
 pub struct TableScan {
@@ -131,7 +131,7 @@ impl TableScan {
             if self.from.is_none() {
                 self.ahead.end(table.system.pool());
             }
-            if out.len() >= enough || turn::is_over() {
+            if out.len() >= enough || yielding::is_over() {
                 break;
             }
         }
@@ -139,7 +139,7 @@ impl TableScan {
             Box::pin(self.resolve_visibility(table, out)).await?;
         }
         // A scan of cached pages never waits, so it must yield explicitly.
-        turn::yield_if_due().await;
+        yielding::yield_if_due().await;
         Ok(true)
     }
 

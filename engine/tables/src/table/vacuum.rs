@@ -4,9 +4,9 @@
 
 use std::ops::Bound;
 
-use super::ahead::TreePrefetch;
 use super::index::split_entry;
 use super::leaves::{copy_leaf, copy_rows};
+use super::prefetch::TreePrefetch;
 use super::scan::row_of;
 use super::sweep::{Sweep, SweepOutcome};
 use super::values::{end_of_rows, last_of_row};

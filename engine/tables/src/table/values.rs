@@ -20,13 +20,14 @@ use std::ops::{Bound, ControlFlow};
 
 use sextant_pages::btree::{Direction, Resume, RunEntry, Tree};
 use sextant_pages::buffer::{BufferPool, Step, Stop, StorageError};
-use sextant_values::large::{self, LargeRef, LargeValueInliner};
+use sextant_values::large;
+use sextant_values::large::{LargeRef, LargeValueInliner};
 
 use super::garbage::{Candidate, GarbageKind};
 use super::run::put_run;
 use super::{RowId, Table};
-use crate::turn;
 use crate::txn::{Transaction, TxId, TxnError};
+use crate::yielding;
 
 /// The size of a chunk in bytes. Two chunks fit in a leaf, even one that leaves a tenth free.
 const CHUNK: usize = 3600;
@@ -224,7 +225,7 @@ impl Table {
         into.reserve(SET_ASIDE.min(at.len as usize));
         let mut reading = Reading::new(self.tree, row, at, into);
         while !reading.is_whole() {
-            turn::yield_if_due_amortized().await;
+            yielding::yield_if_due_amortized().await;
             self.system.pool().run(|| reading.step(self.system.pool())).await?;
         }
         Ok(())

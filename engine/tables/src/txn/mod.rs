@@ -16,8 +16,8 @@
 //! | `followers` | what the replicas of this writer may still read |
 //! | `visibility` | which version a reader sees |
 //! | `ssi` | serializable snapshot isolation |
-//! | `lock`, `held` | row and table locks, deadlock detection, lock status |
-//! | `runs` | coordination of unique checks with bulk index insertions |
+//! | `lock`, `lock_status` | row and table locks, deadlock detection, lock status |
+//! | `bulk_inserts` | coordination of unique checks with bulk index insertions |
 //! | `moves` | rows that were deleted by a move to another partition |
 //! | `in_flight` | whether a statement is waiting for its commit to become durable |
 //! | `advisory` | advisory locks |
@@ -39,22 +39,22 @@ mod advisory;
 mod ages;
 mod attached;
 mod background;
+pub(crate) mod bulk_inserts;
 mod clock;
 mod commit_table;
 pub(crate) mod drops;
 mod error;
 mod exported;
 mod followers;
-mod held;
 mod id;
 mod in_flight;
 mod lock;
+mod lock_status;
 mod lookaside;
 mod metrics;
 mod moves;
 mod own;
 mod running;
-pub(crate) mod runs;
 mod savepoint;
 mod sizes;
 mod snapshot;
@@ -71,11 +71,11 @@ pub use advisory::{Advisory, Scope, SessionLocks};
 pub use attached::Attached;
 pub use error::TxnError;
 pub use followers::{Followers, Joined};
-pub use held::{LockEntry, Locked};
 pub use id::{FIRST_USER_OID, Isolation, Owner, TxId};
 pub use in_flight::poll_noting_commit;
 pub(crate) use lock::{DatabaseNumber, LockKey};
 pub use lock::{LockWait, RowLock, TableLock};
+pub use lock_status::{LockEntry, Locked};
 pub(crate) use metrics::METRICS;
 pub(crate) use own::OwnTxIds;
 pub use running::Running;

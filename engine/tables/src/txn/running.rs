@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use sextant_redo::Lsn;
 
 use super::{Outcome, Snapshot, TransactionSystem, TxId, TxnError};
-use crate::turn;
+use crate::yielding;
 
 /// The number of ids examined between checks of the time slice.
 const AT_ONCE: u64 = 1 << 14;
@@ -73,7 +73,7 @@ impl TransactionSystem {
         let (mut xmax, mut own, mut others) = (first, None, Vec::new());
         for id in first..begun {
             if id % AT_ONCE == 0 {
-                turn::yield_if_due().await;
+                yielding::yield_if_due().await;
             }
             let outcome = match self.cached_outcome(TxId(id)) {
                 Some(outcome) => outcome,

@@ -5,14 +5,14 @@ use sextant_pages::space;
 use sextant_redo::PAGE_SIZE;
 
 use super::{TransactionSystem, TxnError};
-use crate::turn;
+use crate::yielding;
 
 impl TransactionSystem {
     /// Returns the size of a tree in bytes. It reads only the inner nodes, which are one page in several hundred.
     pub async fn bytes_of(&self, tree: Tree) -> Result<u64, TxnError> {
         let (mut pages, mut next) = (0, None);
         loop {
-            turn::yield_if_due_amortized().await;
+            yielding::yield_if_due_amortized().await;
             let (some, more) = self.pool().run(|| tree.count_pages(self.pool(), next)).await?;
             pages += some;
             next = more;

@@ -13,13 +13,13 @@ use sextant_redo::{Lsn, PageId};
 use tokio::sync::MutexGuard;
 
 use super::ages::SnapshotAges;
+use super::bulk_inserts::BulkInserts;
 use super::commit_table::CommitTable;
 use super::drops::PendingDrops;
 use super::exported::Exports;
 use super::lock::LockManager;
 use super::moves::Moves;
 use super::running::XminHistory;
-use super::runs::BulkInserts;
 use super::snapshot::{Pin, Snapshots};
 use super::ssi::{SsiHandle, SsiManager};
 use super::undo::UndoSpace;

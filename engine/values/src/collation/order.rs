@@ -59,7 +59,7 @@ impl TextOrder {
             return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message)
                 .hint("Restart the engine to unload collations that are no longer used."));
         };
-        // No other thread can fill the slot while `MADE` is locked.
+        // No other thread can fill the slot while `LOADED_ORDERS` is locked.
         slot.get_or_init(|| Rules { collator, deterministic });
         let order = TextOrder(place as u16 + 1);
         made.insert(key, order);

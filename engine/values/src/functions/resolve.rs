@@ -324,6 +324,12 @@ fn element(declared: &[SqlType], given: &[SqlType], family: Family) -> Option<Op
     }
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `PolymorphicTypes`")]
+pub use self::PolymorphicTypes as Meaning;
+#[deprecated(since = "0.3.0", note = "renamed to `ResolvedCall`")]
+pub use self::ResolvedCall as Chosen;
+
 #[cfg(test)]
 mod tests {
     use super::*;

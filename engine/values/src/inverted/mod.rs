@@ -222,6 +222,10 @@ fn trigram_key(trigram: &str) -> u64 {
     key(0, KeyKind::Trigram, trigram.as_bytes())
 }
 
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `GinStrategy`")]
+pub use self::GinStrategy as Question;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -51,3 +51,7 @@ fn check_depth(depth: usize) -> SqlResult<()> {
     let detail = format!("JSON objects and arrays can be nested at most {DEPTH_MAX} levels deep.");
     Err(SqlError::new(sqlstate::STATEMENT_TOO_COMPLEX, "stack depth limit exceeded").detail(detail))
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `assign_subscript`")]
+pub use self::assign_subscript as assigned;

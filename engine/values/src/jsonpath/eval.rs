@@ -129,7 +129,7 @@ impl<'s, 'a> Scope<'s, 'a> {
 }
 
 impl<'a> PathEvaluation<'a> {
-    /// Evaluates the path, and returns whether any item matched along with the items. With [`Wanted::Any`], the list may be
+    /// Evaluates the path, and returns whether any item matched along with the items. With [`ResultMode::Any`], the list may be
     /// incomplete. After a suppressed error, the flag is `None` and the list holds the items found so far.
     pub(crate) fn search(&self, wanted: ResultMode) -> SqlResult<(Option<bool>, Vec<Jsonb>)> {
         if !matches!(self.variables, Json::Object(_)) {

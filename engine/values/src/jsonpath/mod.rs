@@ -12,19 +12,19 @@
 
 mod arithmetic;
 mod eval;
+mod index_condition;
 mod lexer;
 mod method;
-mod narrow;
 mod parse;
 mod predicate;
 mod write;
 
 use std::sync::Arc;
 
+pub(crate) use eval::{PathEvaluation, ResultMode};
+
 use crate::regular::Regex;
 use crate::{Comparison, Jsonb};
-
-pub(crate) use eval::{PathEvaluation, ResultMode};
 
 /// A parsed jsonpath value.
 #[derive(Debug, Clone, PartialEq)]

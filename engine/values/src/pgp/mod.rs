@@ -226,3 +226,7 @@ pub(crate) fn decrypt(message: &[u8], password: &str, options: &str, as_text: bo
         .map(|text| Datum::text(text.replace("\r\n", "\n")))
         .unwrap_or(text))
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `RANDOM_BYTES`")]
+pub use self::RANDOM_BYTES as CHANCE_BYTES;

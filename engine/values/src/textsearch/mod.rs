@@ -25,3 +25,9 @@ pub use lexer::{Kind, Token, Tokens};
 pub use query::{Node, TsQuery, Word};
 pub use rank::{WEIGHTS, rank, rank_by_covers};
 pub use vector::{Lexeme, LexemePosition, TsVector};
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `LexemePosition`")]
+pub use self::LexemePosition as Place;
+#[deprecated(since = "0.3.0", note = "renamed to `NormalizedToken`")]
+pub use self::NormalizedToken as Indexed;

@@ -27,7 +27,7 @@ pub const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
 /// The gossip interval for an up-to-date full segment.
 pub const HEALTHY_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Up to this many idle segments of a node each gossip once per [`WELL`] interval. If there are more, they share the same total
+/// Up to this many idle segments of a node each gossip once per [`HEALTHY_INTERVAL`] interval. If there are more, they share the same total
 /// rate.
 const QUIET_COPIES: usize = 32;
 /// A segment that agrees with this many consecutive peers forms a read quorum with them, so it is missing no durable record.
@@ -295,3 +295,13 @@ fn copy_anew(theirs: &SegmentState) -> Step {
 
 #[cfg(test)]
 mod tests;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CATCH_UP_INTERVAL`")]
+pub use self::CATCH_UP_INTERVAL as SOON;
+#[deprecated(since = "0.3.0", note = "renamed to `HEALTHY_INTERVAL`")]
+pub use self::HEALTHY_INTERVAL as WELL;
+#[deprecated(since = "0.3.0", note = "renamed to `LocalState`")]
+pub use self::LocalState as Standing;
+#[deprecated(since = "0.3.0", note = "renamed to `TAIL_HEALTHY_INTERVAL`")]
+pub use self::TAIL_HEALTHY_INTERVAL as TAIL_WELL;

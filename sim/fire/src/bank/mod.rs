@@ -130,3 +130,9 @@ async fn sum(client: &Client, table: &str, column: &str) -> Result<i64, Error> {
     let row = client.query_one(&format!("SELECT sum({column}) FROM {table}"), &[]).await?;
     Ok(row.get::<_, Option<i64>>(0).unwrap_or(0))
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `CommitProgress`")]
+pub use self::CommitProgress as Pace;
+#[deprecated(since = "0.3.0", note = "renamed to `LoadConfig`")]
+pub use self::LoadConfig as Crew;

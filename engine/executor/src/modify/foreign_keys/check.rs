@@ -75,7 +75,7 @@ pub(super) async fn lock_referenced_row(
     Err(not_there(of, key))
 }
 
-/// The deferred form of [`must_be_there`], for a key that an earlier statement inserted. If the referencing rows have since been
+/// The deferred form of [`lock_referenced_row`], for a key that an earlier statement inserted. If the referencing rows have since been
 /// deleted, the check passes. With an index on the referencing columns, this is tested first, which avoids a lock wait; without
 /// one, only after the key turns out to be missing.
 pub(crate) async fn lock_referenced_row_if_used(

@@ -11,32 +11,32 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `check` | checks that a key exists or is no longer referenced |
-//! | `act` | CASCADE, SET NULL, SET DEFAULT |
-//! | `followers` | statement-level triggers on the tables that actions modify |
+//! | `actions` | CASCADE, SET NULL, SET DEFAULT |
+//! | `statement_triggers` | statement-level triggers on the tables that actions modify |
 //! | `rows` | finding referenced and referencing rows |
-//! | `waiting` | spilling the queue of AFTER ROW trigger events |
+//! | `trigger_spill` | spilling the queue of AFTER ROW trigger events |
 
-mod act;
+mod actions;
 mod check;
-mod followers;
 mod rows;
-mod waiting;
+mod statement_triggers;
+mod trigger_spill;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use act::apply_action;
+use actions::apply_action;
 use check::lock_referenced_row;
 pub(crate) use check::lock_referenced_row_if_used;
 pub use check::{check_key_visible, check_not_referenced, referenced_key};
-use followers::CascadedStatements;
 use rows::{encoded, same_key, same_text};
 use sextant_catalog::deferred::DeferredChecks;
 use sextant_catalog::{ForeignAction, TableInfo, TriggerEventSet};
 use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, Triggers};
-use sextant_tables::turn;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
-use waiting::TriggerSpill;
+use statement_triggers::CascadedStatements;
+use trigger_spill::TriggerSpill;
 
 use super::leaves::Leaves;
 use super::triggers::{ChangedRow, TransitionTables};
@@ -69,7 +69,7 @@ pub struct AfterEventQueue {
     pub assigned_columns: Option<Arc<[usize]>>,
     /// The statement's transition tables, if a trigger uses them.
     pub transition_tables: Option<Arc<TransitionTables>>,
-    /// Whether the target has partitions or child tables. If so, transition tables are filled by [`Changes::note_shared`].
+    /// Whether the target has partitions or child tables. If so, transition tables are filled by [`AfterEventQueue::record_transition_row`].
     pub has_child_tables: bool,
     /// For an action on a partition: the partitioned table whose triggers get the rows as transition tables.
     owner: Option<Arc<TableInfo>>,
@@ -126,7 +126,7 @@ impl AfterEventQueue {
         triggers.note_moved(moved, shared(old).as_deref(), shared(new).as_deref());
     }
 
-    /// Adds a partition's row to the transition tables of [`Changes::owner`].
+    /// Adds a partition's row to the transition tables of [`AfterEventQueue::owner`].
     fn note_for_owner(
         &mut self,
         referential: &ForeignKeyGraph,
@@ -223,7 +223,7 @@ impl AfterEventQueue {
         let mut behind = VecDeque::new();
         let mut followers = CascadedStatements::new(self.statement, moved.clone());
         while let Some(todo) = stack.pop().or_else(|| behind.pop_front()) {
-            turn::yield_if_due().await;
+            yielding::yield_if_due().await;
             // Start a new command, so that the changes so far are visible and their rows can be modified again.
             cx.txn.begin_statement();
             match todo {

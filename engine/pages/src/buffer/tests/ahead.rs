@@ -91,7 +91,7 @@ async fn no_more_than_a_share_of_the_cache_is_on_its_way() {
     pool.read_ahead(&pages(100..105), 0);
     pool.read_ahead(&pages(100..200), 0);
     pool.read_ahead(&pages(300..400), 0);
-    assert_eq!(pool.prefetches_in_flight.load(Relaxed), 64 / crate::buffer::ahead::SHARE);
+    assert_eq!(pool.prefetches_in_flight.load(Relaxed), 64 / crate::buffer::prefetch::SHARE);
     store.gate.add_permits(permits);
     settled(&pool).await;
     assert_eq!(store.reads_of_several.load(Relaxed), before + 2);

@@ -36,7 +36,7 @@ impl Parser<'_> {
         !self.is_lookahead_keyword(0, word) && self.eat(word)
     }
 
-    /// Like [`Self::eat_unbound`], but fails with a syntax error if the keyword is not consumed.
+    /// Like [`Self::eat_plain_keyword`], but fails with a syntax error if the keyword is not consumed.
     pub(crate) fn expect_plain_keyword(&mut self, word: K) -> Parse<()> {
         if self.eat_plain_keyword(word) { Ok(()) } else { Err(self.unexpected()) }
     }

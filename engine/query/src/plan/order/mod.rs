@@ -4,11 +4,11 @@
 //! | module | job |
 //! | --- | --- |
 //! | `group` | flattens nested joins into relations and conditions |
-//! | `equal` | equivalence classes of columns |
+//! | `equivalence` | equivalence classes of columns |
 //! | `graph` | row count estimates for joins |
 //! | `search` | finds the cheapest order |
 
-mod equal;
+mod equivalence;
 mod graph;
 mod group;
 mod search;
@@ -17,12 +17,12 @@ use std::sync::Arc;
 
 use sextant_values::Datum;
 
-use self::equal::{Column, EquivalenceClasses};
+use self::equivalence::{Column, EquivalenceClasses};
 use self::graph::{Edge, Graph, Leaf, Lookup, Set};
 use self::group::JoinGroup;
 use self::search::{Tree, as_written, search};
 use super::estimate::{self, estimate};
-use super::moved::{RemappedPlan, narrowed_columns, with_columns};
+use super::remapped::{RemappedPlan, narrowed_columns, with_columns};
 use super::selectivity::TableColumn;
 use super::{Join, Plan, Request, filtered, join, lookup, selectivity};
 use crate::bind::{JoinKind, Rel};

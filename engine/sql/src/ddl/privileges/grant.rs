@@ -119,7 +119,7 @@ impl Ddl<'_> {
         Ok(if grant.grant { "GRANT" } else { "REVOKE" })
     }
 
-    /// Returns the OIDs of the grantees, with `EVERYBODY` for PUBLIC.
+    /// Returns the OIDs of the grantees, with `PUBLIC_GRANTEE` for PUBLIC.
     pub(crate) fn grantees(&mut self, roles: &[RoleName]) -> SqlResult<Vec<u32>> {
         let one = |role: &RoleName| match role {
             RoleName::Public => Ok(PUBLIC_GRANTEE),

@@ -76,8 +76,8 @@ impl Entry {
         Some(Entry { root: PageId(number(0)), by: TxId(number(8)), reason })
     }
 
-    /// Decides the action from the transaction's outcome, given that no snapshot is older than `horizon`. [`Fate::Free`] and
-    /// [`Fate::Forget`] are final.
+    /// Decides the action from the transaction's outcome, given that no snapshot is older than `horizon`. [`DropAction::Free`] and
+    /// [`DropAction::Forget`] are final.
     pub(super) fn fate(&self, outcome: Outcome, horizon: Lsn) -> DropAction {
         match (self.reason, outcome) {
             (_, Outcome::InProgress) => DropAction::Undecided,

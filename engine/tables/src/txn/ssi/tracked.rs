@@ -35,7 +35,7 @@ impl SsiManager {
         })
     }
 
-    /// Starts a serializable transaction with the snapshot from `take`. Returns no [`Tracked`] if the transaction needs no
+    /// Starts a serializable transaction with the snapshot from `take`. Returns no [`SsiHandle`] if the transaction needs no
     /// tracking.
     pub(crate) fn begin<P>(
         self: &Arc<Self>,

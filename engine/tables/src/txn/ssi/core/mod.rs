@@ -12,8 +12,8 @@
 
 mod danger;
 mod entry;
-mod forget;
 mod ranges;
+mod retention;
 mod safe;
 #[cfg(test)]
 mod tests;

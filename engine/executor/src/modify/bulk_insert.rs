@@ -1,0 +1,235 @@
+//! Batched index maintenance for multi-row inserts. Rows go into their table at once. Their index keys are buffered and then
+//! inserted in index order, so that adjacent keys reach a leaf together, which saves time and log volume.
+//!
+//! Invariants:
+//! - Keys are buffered only while nothing can look them up. They are flushed when the statement ends, when it calls a routine, or
+//!   when the buffer is full.
+//! - The statement fails on the first row, in statement order, that has a duplicate key. An error in a later row does not hide
+//!   that violation.
+//! - The buffer is attached to the transaction, so that code which calls a routine can flush it. A rollback discards it.
+
+use std::sync::Arc;
+
+use sextant_catalog::{IndexInfo, RowBatch, TableInfo, relation, stored};
+use sextant_pages::btree::MAX_KEY;
+use sextant_pages::buffer::StorageError;
+use sextant_redo::Lsn;
+use sextant_tables::table::{NewKeys, RowId};
+use sextant_tables::txn::{Attached, Transaction};
+use sextant_tables::yielding;
+use sextant_values::{SqlError, SqlResult};
+
+/// The size of the row id that follows the key in an index entry, in bytes.
+const ROW: usize = 8;
+
+/// The index keys of a statement's inserted rows that are not yet in their indexes.
+#[derive(Default)]
+pub(crate) struct PendingIndexKeys {
+    tables: Vec<Part>,
+    /// The number of rows that the statement has inserted so far.
+    rows: u64,
+    /// The ordinal of the row that caused the last error.
+    failed: Option<u64>,
+}
+
+/// The buffered index keys of one table.
+struct Part {
+    table: Arc<TableInfo>,
+    /// One buffer for each of the table's indexes, in order. It stays empty for an index that is not being maintained.
+    keys: Vec<NewKeys>,
+    numbers: Numbers,
+}
+
+/// Maps row ids to the ordinals that errors report. A run of consecutive ids and ordinals is stored as one entry.
+#[derive(Default)]
+struct Numbers(Vec<(RowId, u64)>);
+
+impl Numbers {
+    fn note(&mut self, row: RowId, number: u64) {
+        let follows = |(first, of_first): &(RowId, u64)| {
+            row.0.checked_sub(first.0).is_some_and(|further| of_first.checked_add(further) == Some(number))
+        };
+        if !self.0.last().is_some_and(follows) {
+            self.0.push((row, number));
+        }
+    }
+
+    fn of(&self, row: RowId) -> u64 {
+        let behind = self.0.partition_point(|(first, _)| *first <= row);
+        let (first, number) = behind.checked_sub(1).map_or((row, 0), |at| self.0[at]);
+        number + (row.0 - first.0)
+    }
+
+    fn held(&self) -> usize {
+        self.0.len() * size_of::<(RowId, u64)>()
+    }
+}
+
+impl Attached for PendingIndexKeys {
+    fn committed(&mut self, _: Lsn) {}
+
+    fn mark(&self) -> usize {
+        0
+    }
+
+    fn rollback_to(&mut self, _: usize) {
+        self.tables.clear();
+    }
+}
+
+impl PendingIndexKeys {
+    fn of(txn: &mut Transaction) -> &mut PendingIndexKeys {
+        if txn.attached::<PendingIndexKeys>().is_none() {
+            txn.attach(Box::<PendingIndexKeys>::default());
+        }
+        txn.attached_mut().expect("it was just attached")
+    }
+
+    fn held(&self) -> usize {
+        let of_part = |part: &Part| part.numbers.held() + part.keys.iter().map(NewKeys::held).sum::<usize>();
+        self.tables.iter().map(of_part).sum()
+    }
+
+    fn part(&mut self, table: &Arc<TableInfo>) -> &mut Part {
+        let at = self.tables.iter().position(|part| part.table.oid == table.oid).unwrap_or_else(|| {
+            let keys = table.indexes.iter().map(|_| NewKeys::default()).collect();
+            self.tables.push(Part { table: table.clone(), keys, numbers: Numbers::default() });
+            self.tables.len() - 1
+        });
+        &mut self.tables[at]
+    }
+}
+
+impl Part {
+    /// Buffers the index keys of `rows`. An error is returned with the ordinal of the row that caused it.
+    async fn note(
+        &mut self,
+        rows: &RowBatch,
+        RowId(first): RowId,
+        number: impl Fn(usize) -> u64,
+    ) -> Result<(), (u64, SqlError)> {
+        for (n, row) in rows.rows().enumerate() {
+            // An index expression may be slow to evaluate.
+            yielding::yield_if_due_amortized().await;
+            let id = RowId(first + n as u64);
+            self.numbers.note(id, number(n));
+            let indexes = self.table.indexes.iter().zip(&mut self.keys);
+            for (index, keys) in indexes.filter(|(index, _)| index.ready) {
+                let written = keys.push(id, |out| {
+                    let start = out.len();
+                    let has_null = index.key(row, out)?;
+                    check_length(out.len() - start + ROW, &self.table, index)?;
+                    Ok::<_, SqlError>(has_null.map(|has_null| !has_null))
+                });
+                written.map_err(|error| (number(n), error))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn check_length(len: usize, table: &TableInfo, index: &IndexInfo) -> SqlResult<()> {
+    if len <= MAX_KEY {
+        return Ok(());
+    }
+    let error = StorageError::KeyTooLarge { len, limit: MAX_KEY };
+    Err(relation::key_too_big(error.into(), table, index))
+}
+
+/// Inserts rows and buffers their index keys until [`finish`]. `numbers` are the row ordinals to report in errors, and `most` is
+/// the buffer limit in bytes.
+pub async fn insert(
+    txn: &mut Transaction,
+    table: &Arc<TableInfo>,
+    rows: &RowBatch,
+    numbers: Option<&[u64]>,
+    most: usize,
+) -> SqlResult<()> {
+    let first = relation::insert_unindexed(txn, table, rows).await?;
+    let loading = PendingIndexKeys::of(txn);
+    let before = loading.rows;
+    loading.rows += rows.len() as u64;
+    let number = |n: usize| numbers.and_then(|numbers| numbers.get(n).copied()).unwrap_or(before + n as u64);
+    if let Err((number, error)) = loading.part(table).note(rows, first, number).await {
+        loading.failed = Some(number);
+        return Err(error);
+    }
+    let is_much = loading.held() >= most.min(NewKeys::BYTES_MAX);
+    relation::insert_gin_entries(txn, table, first, rows).await?;
+    if is_much { Box::pin(enter_all(txn)).await } else { Ok(()) }
+}
+
+/// Whether the transaction has buffered index keys.
+pub(crate) fn has_pending_keys(txn: &Transaction) -> bool {
+    txn.attached::<PendingIndexKeys>().is_some_and(|loading| !loading.tables.is_empty())
+}
+
+/// Inserts all buffered keys into their indexes. Must be called before anything can look them up.
+pub async fn flush_pending_keys(txn: &mut Transaction) -> SqlResult<()> {
+    if has_pending_keys(txn) { Box::pin(enter_all(txn)).await } else { Ok(()) }
+}
+
+/// Flushes the buffered keys at the end of an inserting statement, whose outcome so far is `result`.
+pub async fn finish(txn: &mut Transaction, result: SqlResult<()>) -> SqlResult<()> {
+    match result {
+        Ok(()) => flush_pending_keys(txn).await,
+        // A unique violation in an earlier row takes precedence over this error.
+        Err(error) if is_about_data(&error) => flush_pending_keys(txn).await.and(Err(error)),
+        Err(error) => Err(error),
+    }
+}
+
+/// Whether an error is caused by a row's data, as opposed to a connection, transaction, resource or internal failure.
+fn is_about_data(error: &SqlError) -> bool {
+    !["08", "40", "53", "55", "57", "58", "XX"].iter().any(|class| error.sqlstate.starts_with(class))
+}
+
+/// Takes the ordinal of the row whose buffered key caused the last error, if any.
+pub fn take_failed_row(txn: &mut Transaction) -> Option<u64> {
+    txn.attached_mut::<PendingIndexKeys>()?.failed.take()
+}
+
+/// An index entry that the batched insertion rejected, and that must be inserted individually.
+struct RejectedEntry {
+    number: u64,
+    /// The position of the index among the table's indexes.
+    index: usize,
+    row: RowId,
+    key: Vec<u8>,
+}
+
+async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
+    let tables = std::mem::take(&mut PendingIndexKeys::of(txn).tables);
+    let mut left = Vec::new();
+    for Part { table, keys, numbers } in tables {
+        for (at, (index, keys)) in table.indexes.iter().zip(keys).enumerate() {
+            if keys.is_empty() {
+                continue;
+            }
+            let refused = index.store.insert_all(txn, &table.store, keys).await;
+            let refused = refused.map_err(|error| relation::key_too_big(error, &table, index))?;
+            let one =
+                |(row, key)| (table.clone(), RejectedEntry { number: numbers.of(row), index: at, row, key });
+            left.extend(refused.into_iter().map(one));
+        }
+    }
+    left.sort_by_key(|(_, one): &(Arc<TableInfo>, RejectedEntry)| (one.number, one.row, one.index));
+    for (table, one) in left {
+        if let Err(error) = enter_one(txn, &table, &one).await {
+            PendingIndexKeys::of(txn).failed = Some(one.number);
+            return Err(error);
+        }
+    }
+    Ok(())
+}
+
+/// Inserts a key that conflicts, or may conflict, with another row. Waits for that row's transaction, or fails with a unique
+/// violation.
+async fn enter_one(txn: &mut Transaction, table: &TableInfo, one: &RejectedEntry) -> SqlResult<()> {
+    let index = &table.indexes[one.index];
+    let Some(bytes) = table.store.newest_bytes(one.row).await? else {
+        return Err(SqlError::internal("could not find a row that this statement just inserted"));
+    };
+    let row = stored::decode(table, one.row, &bytes, |n| index.store.reads.contains(&n)).await?;
+    relation::insert_index_entry(txn, table, index, &one.key, false, one.row, &row).await
+}

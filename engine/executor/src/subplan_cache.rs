@@ -1,0 +1,175 @@
+//! A running statement's cache of correlated subquery results by argument values, of CTE rows, and of the working tables of
+//! recursive CTEs.
+//!
+//! Subquery results may use up to `work_mem`. Beyond that they are evicted, except those of the current row, whose evaluation
+//! restarts after each subquery that it needs.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use parking_lot::Mutex;
+use sextant_query::bind::{Cte, WorkingTable};
+use sextant_query::expr::{SubplanResults, ValueSets, bytes_of};
+use sextant_query::plan::Instrumentation;
+use sextant_query::subquery::CorrelatedSubquery;
+use sextant_tables::spill::Budget;
+use sextant_values::{Datum, SqlResult};
+
+use super::recursive::WorkingRows;
+use super::spill::budget;
+use super::{Cx, subquery};
+use crate::cte::CteRows;
+
+/// The memory overhead of a cached result, in bytes.
+const OVERHEAD: usize = 120;
+
+/// A cached CTE: its address, its encoded arguments and its rows.
+type CommonRows = (usize, Vec<u8>, Arc<CteRows>);
+
+/// The subquery and CTE results cached during one execution of a statement.
+#[derive(Default)]
+pub struct SubplanCache {
+    answers: Mutex<Answers>,
+    /// The number of rows evaluated so far, which identifies the current row.
+    row: AtomicU64,
+    /// The rows of each CTE, for the arguments with which it last ran.
+    cte_rows: Mutex<Vec<CommonRows>>,
+    working: Mutex<Vec<(Arc<WorkingTable>, Arc<WorkingRows>)>>,
+    /// Cached lookup sets for lists of values.
+    value_sets: ValueSets,
+    /// The instrumentation, under EXPLAIN ANALYZE.
+    pub(super) watch: Option<Instrumentation>,
+}
+
+/// Cached subquery results, keyed by the subquery's address and its encoded arguments.
+#[derive(Default)]
+struct Answers {
+    known: HashMap<(usize, Vec<u8>), Answer>,
+    budget: Option<Budget>,
+}
+
+struct Answer {
+    value: Datum,
+    /// The number of the row for which the result was computed.
+    row: u64,
+    bytes: usize,
+}
+
+fn place(query: &Arc<CorrelatedSubquery>) -> usize {
+    Arc::as_ptr(query).addr()
+}
+
+impl SubplanCache {
+    /// Creates a cache whose subqueries are instrumented for EXPLAIN ANALYZE.
+    pub(crate) fn instrumented(watch: &Instrumentation) -> SubplanCache {
+        SubplanCache { watch: Some(watch.clone()), ..SubplanCache::default() }
+    }
+
+    fn remember(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum], value: Datum, cx: &Cx<'_>) {
+        let key = (place(query), self.key(args, &query.outer_working_tables));
+        let mut answers = self.answers.lock();
+        let Answers { known, budget: held } = &mut *answers;
+        let held = held.get_or_insert_with(|| budget(cx));
+        let row = self.row.load(Ordering::Relaxed);
+        if held.is_full() {
+            known.retain(|(_, args), answer| {
+                let is_needed = answer.row == row || args.is_empty();
+                if !is_needed {
+                    held.give(answer.bytes);
+                }
+                is_needed
+            });
+        }
+        let bytes = OVERHEAD + key.1.len() + value.string_bytes();
+        held.take(bytes);
+        if let Some(before) = known.insert(key, Answer { value, row, bytes }) {
+            held.give(before.bytes);
+        }
+    }
+
+    /// Builds a cache key from the argument values and the ids of the current working tables.
+    fn key(&self, args: &[Datum], working: &[Arc<WorkingTable>]) -> Vec<u8> {
+        let mut key = bytes_of(args);
+        for table in working {
+            let number = self.working(table).map_or(0, |rows| rows.number);
+            key.extend(number.to_le_bytes());
+        }
+        key
+    }
+
+    /// Whether any CTE has started to run.
+    pub(crate) fn has_cte_rows(&self) -> bool {
+        !self.cte_rows.lock().is_empty()
+    }
+
+    /// Returns the cached rows of a CTE for these arguments. Calls `new` if the CTE has not run, or last ran with other arguments.
+    pub(super) fn cte_rows(
+        &self,
+        query: &Arc<Cte>,
+        args: &[Datum],
+        new: impl FnOnce() -> CteRows,
+    ) -> Arc<CteRows> {
+        let place = Arc::as_ptr(query).addr();
+        let key = self.key(args, &query.outer_working_tables);
+        let mut common = self.cte_rows.lock();
+        match common.iter_mut().find(|(other, ..)| *other == place) {
+            Some((_, of, rows)) if *of == key => rows.clone(),
+            Some((_, of, rows)) => {
+                (*of, *rows) = (key, Arc::new(new()));
+                rows.clone()
+            }
+            None => {
+                let rows = Arc::new(new());
+                common.push((place, key, rows.clone()));
+                rows
+            }
+        }
+    }
+
+    /// Stores the RETURNING rows of a data-modifying CTE for its readers.
+    pub(super) fn put_cte_rows(&self, query: &Arc<Cte>, rows: CteRows) {
+        self.cte_rows.lock().push((Arc::as_ptr(query).addr(), Vec::new(), Arc::new(rows)));
+    }
+
+    /// Returns the current working table of a recursive CTE.
+    pub(super) fn working(&self, table: &Arc<WorkingTable>) -> Option<Arc<WorkingRows>> {
+        self.working.lock().iter().find(|(other, _)| Arc::ptr_eq(other, table)).map(|(_, rows)| rows.clone())
+    }
+
+    pub(super) fn set_working(&self, table: &Arc<WorkingTable>, rows: Arc<WorkingRows>) {
+        let mut working = self.working.lock();
+        match working.iter_mut().find(|(other, _)| Arc::ptr_eq(other, table)) {
+            Some((_, before)) => *before = rows,
+            None => working.push((table.clone(), rows)),
+        }
+    }
+}
+
+impl SubplanResults for SubplanCache {
+    fn row_done(&self) {
+        self.row.fetch_add(1, Ordering::Relaxed);
+    }
+
+    fn answer(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum]) -> Option<Datum> {
+        let key = (place(query), self.key(args, &query.outer_working_tables));
+        let answers = self.answers.lock();
+        let answer = answers.known.get(&key)?;
+        let is_fresh =
+            !query.is_volatile || args.is_empty() || answer.row == self.row.load(Ordering::Relaxed);
+        is_fresh.then(|| answer.value.clone())
+    }
+
+    fn value_sets(&self) -> &ValueSets {
+        &self.value_sets
+    }
+}
+
+/// Runs a correlated subquery with these arguments and caches its result.
+pub(crate) async fn run(query: Arc<CorrelatedSubquery>, args: Vec<Datum>, cx: &mut Cx<'_>) -> SqlResult<()> {
+    let remembered = cx.subplan_cache()?;
+    let mut inner = Cx { outer: &args, epq_rows: &[], ..cx.reborrow() };
+    let value = subquery::value(query.planned(), &mut inner, remembered.watch.as_ref()).await?;
+    remembered.remember(&query, &args, value, cx);
+    Ok(())
+}

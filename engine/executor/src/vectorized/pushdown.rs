@@ -1,0 +1,93 @@
+//! Builds the pushdown for a sequential scan. Storage nodes may omit unused columns, and rows that fail a comparison of a column
+//! with constants.
+
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+use sextant_query::plan::Scan;
+use sextant_query::session::debug_switches::Switch;
+use sextant_tables::table::excerpt::{Column, Predicate, Selection};
+use sextant_values::Comparison;
+use sextant_values::row::fixed_len;
+
+use super::code::VectorExpr;
+use super::compile::Compiler;
+use super::filter::columns_of;
+use super::pattern::Pattern;
+use super::vector::{Values, Vector, VectorKind};
+use crate::Cx;
+
+/// Returns the columns and filters to push down to storage. Returns `None` if storage must send whole pages, because nothing can
+/// be omitted or because rows will be locked or modified.
+pub(crate) fn storage_pushdown(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
+    let is_off = cx.ctx.paths().storage_filters == Switch::Off;
+    if is_off || scan.is_target || scan.with_id || scan.locking.is_some() {
+        return None;
+    }
+    let types = scan.table.columns.iter().map(|column| column.ty);
+    let column = |(ty, is_wanted): (_, &bool)| {
+        Some(Column { size: fixed_len(ty).try_into().ok()?, is_wanted: *is_wanted })
+    };
+    let mut selection = Selection::new(types.zip(&scan.wanted).map(column).collect::<Option<_>>()?)?;
+    let mut conditions = Vec::new();
+    scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut conditions));
+    let compiler = Compiler { columns: &columns_of(scan), eval: &cx.eval() };
+    for condition in conditions.iter().filter_map(|condition| compiler.condition(condition)) {
+        let Some((column, tests)) = tests_of(condition) else { continue };
+        // Storage compares only signed integers, and OIDs are unsigned.
+        if !scan.table.columns[column].ty.is_oid() {
+            tests.into_iter().for_each(|test| _ = selection.require(column, test));
+        }
+    }
+    (!selection.is_all()).then(|| Arc::new(selection))
+}
+
+/// Converts a condition to a column and to storage tests that every matching row passes.
+fn tests_of(condition: VectorExpr) -> Option<(usize, Vec<Predicate>)> {
+    let (column, tests) = match condition {
+        VectorExpr::Column(_, VectorKind::Bool) => (condition, vec![Predicate::Within(vec![1..=1])]),
+        VectorExpr::Not(of) if matches!(*of, VectorExpr::Column(_, VectorKind::Bool)) => {
+            (*of, vec![Predicate::Within(vec![0..=0])])
+        }
+        VectorExpr::IsNull(not, of) => (*of, vec![if not { Predicate::NotNull } else { Predicate::Null }]),
+        VectorExpr::Compare(op, pair) => match *pair {
+            (column, VectorExpr::Constant(value)) => (column, vec![within(op, &value)?]),
+            (VectorExpr::Constant(value), column) => (column, vec![within(op.mirrored(), &value)?]),
+            _ => return None,
+        },
+        VectorExpr::InInts(false, of, all) => {
+            (*of, vec![Predicate::Within(all.into_iter().map(|n| n..=n).collect())])
+        }
+        VectorExpr::IsText(false, pair) => match *pair {
+            (column, VectorExpr::Text(text)) | (VectorExpr::Text(text), column) => {
+                (column, vec![Predicate::Among(vec![text])])
+            }
+            _ => return None,
+        },
+        VectorExpr::InTexts(false, of, all) => (*of, vec![Predicate::Among(all)]),
+        VectorExpr::Like(false, of, Pattern::Pieces { start, end: None, .. }) => {
+            (*of, vec![Predicate::Among(vec![start])])
+        }
+        VectorExpr::Like(false, of, Pattern::Pieces { start, between, end }) => {
+            let start = (!start.is_empty()).then_some(Predicate::StartsWith(start));
+            let end = end.filter(|end| !end.is_empty()).map(Predicate::EndsWith);
+            (*of, start.into_iter().chain(end).chain(between.into_iter().map(Predicate::Contains)).collect())
+        }
+        _ => return None,
+    };
+    if let VectorExpr::Column(n, _) = column { Some((n, tests)) } else { None }
+}
+
+/// Returns a test for the integer ranges that satisfy a comparison with `constant`.
+fn within(op: Comparison, constant: &Vector<'_>) -> Option<Predicate> {
+    let Values::Ints(values) = &constant.values else { return None };
+    let value = *values.first().filter(|_| !constant.is_null(0))?;
+    let sides: [Option<RangeInclusive<i64>>; 3] = [
+        value.checked_sub(1).map(|less| i64::MIN..=less),
+        Some(value..=value),
+        value.checked_add(1).map(|more| more..=i64::MAX),
+    ];
+    Some(Predicate::Within(
+        sides.into_iter().flatten().filter(|side| op.holds(side.start().cmp(&value))).collect(),
+    ))
+}

@@ -1,0 +1,283 @@
+//! Collects and checks the privileges that a statement requires on relations, columns, routines and sequences.
+//!
+//! The binder records each use with its effective role: the session's role, or the owner of the view that contains the use. A
+//! single check then compares all uses with the granted privileges. A plan reuses the result until the catalog or the role
+//! changes. Nothing is recorded for a superuser.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use sextant_catalog::{CatalogSnapshot, ObjectAddress, PrivilegeSet, RoutineInfo, ViewInfo};
+use sextant_values::SqlResult;
+
+use super::{Binder, ScopeColumn};
+use crate::expr::Expr;
+
+/// The role whose privileges are checked. `None` skips the checks, for superusers and for internal definitions.
+pub(super) type PrivilegeRole = Option<u32>;
+
+/// The privileges that a statement requires.
+#[derive(Debug, Default)]
+pub(crate) struct RequiredPrivileges {
+    relations: Vec<RelationUse>,
+    called: Vec<Called>,
+}
+
+/// The privileges that one role needs on one relation.
+#[derive(Debug)]
+struct RelationUse {
+    oid: u32,
+    role: u32,
+    needs: PrivilegeSet,
+    /// The 1-based numbers of the columns used, each with the kind of access.
+    columns: BTreeSet<(i16, ColumnUse)>,
+    /// The index of the use of the view through which this relation is written. If that use needs SELECT, so does this one.
+    behind: Option<usize>,
+    /// Whether the relation is written through a view. Reading its columns then needs SELECT only if the view is read.
+    is_behind: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum ColumnUse {
+    Read,
+    Insert,
+    Update,
+}
+
+/// A routine or sequence that is checked against the session's role, even when the call is inside a view.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Called {
+    Routine(u32),
+    /// A sequence passed to `nextval`.
+    Sequence(u32),
+}
+
+/// For each column of a view, the underlying column that it maps to, or `None` if it is computed.
+type BaseColumnMap = Vec<Option<usize>>;
+
+/// The chain of relations that a write passes through, from the named target down to the base table. Each entry holds the index of
+/// the relation's use, and a map from the previous relation's columns to its own (`None` for the identity).
+#[derive(Debug, Clone, Default)]
+pub(super) struct WritePath(pub(super) Vec<(Option<usize>, Option<BaseColumnMap>)>);
+
+/// Returns the role to check privileges for, or `None` if it is a superuser.
+pub(super) fn privilege_role(view: &CatalogSnapshot, role: u32) -> PrivilegeRole {
+    (!view.is_superuser(role)).then_some(role)
+}
+
+/// Returns the privileges needed to read a relation and, if `is_locked`, to lock its rows.
+pub(super) fn read_privileges(is_locked: bool) -> PrivilegeSet {
+    if is_locked { PrivilegeSet::SELECT | PrivilegeSet::UPDATE } else { PrivilegeSet::SELECT }
+}
+
+impl RequiredPrivileges {
+    fn relation(&mut self, oid: u32, role: u32, needs: PrivilegeSet) -> usize {
+        let is_it = |one: &RelationUse| (one.oid, one.role, one.is_behind) == (oid, role, false);
+        if let Some(n) = self.relations.iter().position(is_it) {
+            self.relations[n].needs = self.relations[n].needs | needs;
+            return n;
+        }
+        let columns = BTreeSet::new();
+        self.relations.push(RelationUse { oid, role, needs, columns, behind: None, is_behind: false });
+        self.relations.len() - 1
+    }
+
+    fn call(&mut self, called: Called) {
+        if !self.called.contains(&called) {
+            self.called.push(called);
+        }
+    }
+
+    /// Fails with 42501 for the first use that is not permitted.
+    fn check(&self, view: &CatalogSnapshot, session: PrivilegeRole) -> SqlResult<()> {
+        let mut needed = Vec::with_capacity(self.relations.len());
+        for one in &self.relations {
+            let above: Option<&PrivilegeSet> = one.behind.and_then(|above| needed.get(above));
+            let needs = one.needs | above.map_or(PrivilegeSet::NONE, |above| *above & PrivilegeSet::SELECT);
+            needed.push(needs);
+            if !one.is_allowed(needs, view) {
+                return Err(view.permission_denied(ObjectAddress::Relation(one.oid, 0)));
+            }
+        }
+        let Some(role) = session else { return Ok(()) };
+        for called in &self.called {
+            let (on, any_of) = match called {
+                Called::Routine(oid) => (ObjectAddress::Routine(*oid), PrivilegeSet::EXECUTE),
+                Called::Sequence(oid) => {
+                    (ObjectAddress::Relation(*oid, 0), PrivilegeSet::USAGE | PrivilegeSet::UPDATE)
+                }
+            };
+            if (view.privileges_on(role, on) & any_of).is_empty() {
+                return Err(view.permission_denied(on));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl RelationUse {
+    fn is_allowed(&self, needs: PrivilegeSet, view: &CatalogSnapshot) -> bool {
+        let lacking = needs.without(view.privileges_on(self.role, ObjectAddress::Relation(self.oid, 0)));
+        // A privilege that is missing on the relation may instead be granted on every column that needs it.
+        let of_columns = [
+            (PrivilegeSet::SELECT, ColumnUse::Read),
+            (PrivilegeSet::INSERT, ColumnUse::Insert),
+            (PrivilegeSet::UPDATE, ColumnUse::Update),
+        ];
+        let is_given = |right: PrivilegeSet, column: i16| {
+            view.privileges_on(self.role, ObjectAddress::Relation(self.oid, i32::from(column))).has(right)
+        };
+        lacking.each().all(|right| {
+            let Some((_, how)) = of_columns.iter().find(|(of, _)| *of == right) else { return false };
+            let mut wanted = self.columns.iter().filter(|(_, other)| other == how).peekable();
+            match wanted.peek() {
+                Some(_) => wanted.all(|(column, _)| is_given(right, *column)),
+                // No specific column is used, as with `count(*)` or FOR UPDATE, so a privilege on any column is enough.
+                None => view.columns_with_acl(self.oid).any(|column| is_given(right, column as i16)),
+            }
+        })
+    }
+}
+
+impl Binder<'_> {
+    /// Checks all privileges that the statement requires. Fails with 42501 if one is missing.
+    pub fn check_privileges(&self) -> SqlResult<()> {
+        self.uses.borrow().check(&self.view, self.session)
+    }
+
+    /// Records that the effective role needs `needs` on a relation. Returns the index of the use, or `None` if checks are skipped.
+    pub(super) fn use_relation(&self, oid: u32, needs: PrivilegeSet) -> Option<usize> {
+        self.whose.map(|role| self.uses.borrow_mut().relation(oid, role, needs))
+    }
+
+    /// Records the privileges needed to modify a relation, even if its rules rewrite the statement.
+    pub(crate) fn require_modify_privileges(&self, oid: u32, needs: PrivilegeSet) {
+        self.use_relation(oid, needs);
+    }
+
+    /// Records the privileges needed on a relation that is written through a view.
+    pub(super) fn use_base_relation(
+        &self,
+        oid: u32,
+        needs: PrivilegeSet,
+        view: Option<usize>,
+    ) -> Option<usize> {
+        let role = self.whose?;
+        let relations = &mut self.uses.borrow_mut().relations;
+        let columns = BTreeSet::new();
+        relations.push(RelationUse { oid, role, needs, columns, behind: view, is_behind: true });
+        Some(relations.len() - 1)
+    }
+
+    /// Whether a statement reads the relation that it modifies. Assumed true if privileges are not checked.
+    pub(super) fn reads_target(&self, way: &WritePath) -> bool {
+        let relations = &self.uses.borrow().relations;
+        let is_read = |used: Option<usize>| used.is_none_or(|n| relations[n].needs.has(PrivilegeSet::SELECT));
+        way.0.iter().any(|(used, _)| is_read(*used))
+    }
+
+    /// Records that a column is read.
+    pub(super) fn use_column(&self, column: &ScopeColumn) {
+        let Some(role) = self.whose.filter(|_| column.attnum > 0) else { return };
+        let mut uses = self.uses.borrow_mut();
+        for one in uses.relations.iter_mut().filter(|one| (one.oid, one.role) == (column.table_oid, role)) {
+            one.columns.insert((column.attnum, ColumnUse::Read));
+            if !one.is_behind {
+                one.needs = one.needs | PrivilegeSet::SELECT;
+            }
+        }
+    }
+
+    /// Records that a column (0-based) of the statement's target is assigned.
+    pub(super) fn use_written(&self, way: &WritePath, column: usize, right: PrivilegeSet) {
+        let how = if right == PrivilegeSet::INSERT { ColumnUse::Insert } else { ColumnUse::Update };
+        let mut column = Some(column);
+        for (used, behind) in &way.0 {
+            column = match behind {
+                Some(behind) => column.and_then(|n| behind.get(n).copied().flatten()),
+                None => column,
+            };
+            if let (Some(used), Some(n)) = (used, column) {
+                self.uses.borrow_mut().relations[*used].columns.insert((n as i16 + 1, how));
+            }
+        }
+    }
+
+    /// Records that the statement needs an additional privilege on its target.
+    pub(super) fn require_on_target(&self, way: &WritePath, right: PrivilegeSet) {
+        for used in way.0.iter().filter_map(|(used, _)| *used) {
+            let one = &mut self.uses.borrow_mut().relations[used];
+            one.needs = one.needs | right;
+        }
+    }
+
+    /// Records that a routine is called.
+    pub(super) fn use_routine(&self, routine: &RoutineInfo) {
+        if self.session.is_some() {
+            self.uses.borrow_mut().call(Called::Routine(routine.oid));
+        }
+    }
+
+    /// Records that `nextval` is called on a sequence.
+    pub(super) fn use_sequence(&self, oid: u32) {
+        if self.session.is_some() {
+            self.uses.borrow_mut().call(Called::Sequence(oid));
+        }
+    }
+
+    /// Runs `f` without recording routine and sequence calls, for an expression that may not be used.
+    pub(super) fn without_recording_calls<T>(&mut self, f: impl FnOnce(&mut Self) -> T) -> T {
+        let before = self.uses.borrow().called.len();
+        let result = f(self);
+        self.uses.borrow_mut().called.truncate(before);
+        result
+    }
+
+    /// Records the routine and sequence calls of an expression that was bound with `without_recording_calls`.
+    pub(super) fn use_calls(&self, expr: &Expr) {
+        if self.session.is_none() {
+            return;
+        }
+        expr.any(&mut |part| {
+            match part {
+                Expr::Routine(call) => self.use_routine(&call.callee.routine),
+                Expr::NextVal(sequence) if !self.view.is_identity_sequence(sequence) => {
+                    self.use_sequence(sequence.oid);
+                }
+                _ => {}
+            }
+            false
+        });
+    }
+
+    /// Runs `f` with the privileges of the view's owner, or with the session's if the view is `security_invoker`.
+    pub(super) fn as_owner<T>(
+        &mut self,
+        view: &Arc<ViewInfo>,
+        f: impl FnOnce(&mut Self) -> SqlResult<T>,
+    ) -> SqlResult<T> {
+        let whose = match view.is_invoker() {
+            true => self.session,
+            false => privilege_role(&self.view, self.view.owner_of(ObjectAddress::Relation(view.oid, 0))),
+        };
+        self.with_privileges_of(whose, f)
+    }
+
+    /// Runs `f` with `whose` as the effective role for privilege checks.
+    pub(super) fn with_privileges_of<T>(
+        &mut self,
+        whose: PrivilegeRole,
+        f: impl FnOnce(&mut Self) -> SqlResult<T>,
+    ) -> SqlResult<T> {
+        let before = std::mem::replace(&mut self.whose, whose);
+        let result = f(self);
+        self.whose = before;
+        result
+    }
+
+    /// Copies the routine and sequence calls that another binder recorded.
+    pub(super) fn use_all_of(&self, other: &Binder<'_>) {
+        let found = other.uses.borrow();
+        found.called.iter().for_each(|called| self.uses.borrow_mut().call(*called));
+    }
+}

@@ -1,0 +1,78 @@
+//! COMMIT, ROLLBACK and SET TRANSACTION in procedures and DO blocks.
+//!
+//! The session's transaction ends, and the statement continues in a new one. This is allowed only in a standalone statement, not
+//! inside a transaction block, a function, or a block with an EXCEPTION clause.
+
+use sextant_query::TransactionModes;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::runner::Runner;
+use crate::run_pre_commit;
+
+impl Runner<'_> {
+    pub(super) async fn end_transaction(&mut self, commit: bool, chain: bool) -> SqlResult<()> {
+        let refused = |message: &str| Err(SqlError::new(sqlstate::INVALID_TRANSACTION_END, message));
+        if !self.ctx.may_end_transaction() {
+            return refused("invalid transaction termination");
+        }
+        if self.txn.has_savepoint() {
+            let what = if commit { "commit" } else { "roll back" };
+            return refused(&format!("cannot {what} while a subtransaction is active"));
+        }
+        if commit {
+            run_pre_commit(self.db, &self.ctx, self.txn).await?;
+        }
+        let chained = if chain { self.modes("") } else { TransactionModes::default() };
+        // This is a placeholder: the next transaction's modes are known only after the settings have been committed or rolled
+        // back.
+        let next = self.txn.successor(self.txn.isolation());
+        let ended = std::mem::replace(self.txn, next);
+        if commit {
+            let committed = Box::pin(async { Ok(ended.commit().await?) });
+            let lsn = match self.ctx.channels() {
+                Some(channels) => channels.with_commit(committed).await?,
+                None => committed.await?,
+            };
+            self.ctx.committed(lsn);
+        } else {
+            ended.rollback();
+            self.ctx.channels().inspect(|channels| channels.rollback_to(0));
+        }
+        self.end_settings(commit);
+        self.ctx.start_transaction();
+        self.restart_with_modes(chained.or(self.modes("default_")))
+    }
+
+    /// Executes SET TRANSACTION, or SET SESSION CHARACTERISTICS if `session` is set.
+    pub(super) fn set_transaction(&mut self, session: bool, modes: TransactionModes) -> SqlResult<()> {
+        if self.has_just_begun && !session {
+            return self.restart_with_modes(modes.or(self.modes("")));
+        }
+        let view = self.db.catalog.view(Some(self.txn));
+        let prefix = if session { "default_" } else { "" };
+        let set =
+            |(name, value)| self.ctx.set(&view, &format!("{prefix}{name}"), Some(value), false).map(drop);
+        modes.settings().try_for_each(set)
+    }
+
+    /// Reads the transaction modes from the settings whose names start with `prefix`.
+    fn modes(&self, prefix: &str) -> TransactionModes {
+        TransactionModes::of_settings(|name| self.ctx.setting(&format!("{prefix}{name}")))
+    }
+
+    /// Replaces the current transaction, which must not have done anything yet, with one that has these modes.
+    fn restart_with_modes(&mut self, mut modes: TransactionModes) -> SqlResult<()> {
+        if self.db.is_replica() {
+            modes.read_only = Some(true);
+        }
+        let next = modes.begin(|isolation| self.txn.successor(isolation));
+        std::mem::replace(self.txn, next).rollback();
+        for (name, value) in modes.settings() {
+            self.ctx.settings().map(|settings| settings.set(name, Some(value), true)).transpose()?;
+            self.ctx.changed_settings().note(name, value);
+        }
+        self.has_just_begun = true;
+        self.txn.begin_statement();
+        Ok(())
+    }
+}

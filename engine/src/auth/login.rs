@@ -1,0 +1,422 @@
+//! The authentication exchange that follows the startup packet.
+//!
+//! Invariants: a client without the password learns nothing from the messages or their timing, including whether the user exists
+//! or has a current or expired password. Only the server log has the reason.
+
+use std::net::{IpAddr, SocketAddr};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use sextant_sql::catalog::CatalogSnapshot;
+use sextant_sql::{Database, Login};
+use sextant_values::password::{Key, Scram, Verifier, keyed_hash, md5_digits};
+use sextant_values::{SqlError, SqlResult, now_micros};
+use subtle::ConstantTimeEq;
+
+use super::rules::{Caller, ClientCertificate, Method, Network, Surroundings};
+use super::scram::Mechanism;
+use super::{Authenticator, asks_for_passwords, metrics, scram, tls};
+use crate::session::{Failure, codes};
+use crate::wire::cursor::Cursor;
+use crate::wire::{Wire, backend};
+
+/// The number of retries, and the delay between them, when too many login attempts are already being throttled. A successful login
+/// in the meantime clears the throttle.
+const LOOKS: u32 = 10;
+const LOOK: Duration = Duration::from_millis(100);
+
+/// The unauthenticated identity and origin of a client, from its startup packet.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct LoginRequest<'a> {
+    pub(crate) user: &'a str,
+    pub(crate) database: &'a str,
+    /// The client's address. For a connection through a trusted proxy, this is the address that the proxy reports.
+    pub(crate) peer: SocketAddr,
+    /// Whether the client's connection to the trusted proxy is encrypted.
+    pub(crate) encrypted: bool,
+}
+
+/// A successfully authenticated client.
+pub(crate) struct Authenticated {
+    pub(crate) login: Login,
+    /// The client key, if the client authenticated with SCRAM.
+    pub(crate) client_key: Option<Key>,
+}
+
+/// The reason for a failed login, for the log and metrics.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum LoginFailure {
+    Rules,
+    NoRole,
+    NoLogin,
+    NoPassword,
+    Expired,
+    WrongPassword,
+    OtherMethod,
+    Certificate,
+    TooManyTries,
+    Protocol,
+}
+
+impl LoginFailure {
+    pub(super) const ALL: [LoginFailure; 10] = [
+        LoginFailure::Rules,
+        LoginFailure::NoRole,
+        LoginFailure::NoLogin,
+        LoginFailure::NoPassword,
+        LoginFailure::Expired,
+        LoginFailure::WrongPassword,
+        LoginFailure::OtherMethod,
+        LoginFailure::Certificate,
+        LoginFailure::TooManyTries,
+        LoginFailure::Protocol,
+    ];
+
+    /// Returns the metric label.
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            LoginFailure::Rules => "rules",
+            LoginFailure::NoRole => "no_role",
+            LoginFailure::NoLogin => "no_login",
+            LoginFailure::NoPassword => "no_password",
+            LoginFailure::Expired => "expired",
+            LoginFailure::WrongPassword => "wrong_password",
+            LoginFailure::OtherMethod => "other_method",
+            LoginFailure::Certificate => "certificate",
+            LoginFailure::TooManyTries => "too_many_tries",
+            LoginFailure::Protocol => "protocol",
+        }
+    }
+
+    /// Returns the description for the log.
+    fn text(self) -> &'static str {
+        match self {
+            LoginFailure::Rules => "rejected by the hba_file rules",
+            LoginFailure::NoRole => "there is no such role",
+            LoginFailure::NoLogin => "the role may not log in",
+            LoginFailure::NoPassword => "the role has no password",
+            LoginFailure::Expired => "the role's password has expired (VALID UNTIL)",
+            LoginFailure::WrongPassword => "the password is wrong",
+            LoginFailure::OtherMethod => {
+                "the role has an md5 password, but the rule requires scram-sha-256: set the password again"
+            }
+            LoginFailure::Certificate => "the client certificate is missing or names another user",
+            LoginFailure::TooManyTries => "too many failed logins from this address",
+            LoginFailure::Protocol => "the client broke the protocol",
+        }
+    }
+}
+
+/// The reason why authentication ended early.
+enum Stop {
+    /// The client disconnected, as psql does to prompt for a password.
+    Gone,
+    Refused(LoginFailure, SqlError),
+    Wire(Failure),
+}
+
+impl From<crate::wire::WireError> for Stop {
+    fn from(error: crate::wire::WireError) -> Stop {
+        Stop::Wire(error.into())
+    }
+}
+
+impl From<SqlError> for Stop {
+    fn from(error: SqlError) -> Stop {
+        Stop::Refused(LoginFailure::Protocol, error)
+    }
+}
+
+/// The role memberships and network interfaces that pg_hba.conf rules can refer to.
+struct HbaContext<'a> {
+    view: &'a CatalogSnapshot,
+    role: Option<u32>,
+}
+
+impl Surroundings for HbaContext<'_> {
+    fn is_member(&self, of: &str) -> bool {
+        let of = self.view.role_named(of).map(|role| role.oid);
+        self.role.zip(of).is_some_and(|(role, of)| self.view.was_granted(role, of))
+    }
+
+    fn networks(&self) -> Vec<Network> {
+        let found = if_addrs::get_if_addrs().unwrap_or_else(|error| {
+            tracing::warn!(
+                "samehost and samenet match no client: could not list the network interfaces: {error}"
+            );
+            Vec::new()
+        });
+        let network = |interface: if_addrs::Interface| match interface.addr {
+            if_addrs::IfAddr::V4(own) => Network::around(own.ip.into(), own.netmask.into()),
+            if_addrs::IfAddr::V6(own) => Network::around(own.ip.into(), own.netmask.into()),
+        };
+        found.into_iter().map(network).collect()
+    }
+}
+
+impl Authenticator {
+    /// Authenticates the client. Returns `None` if the client disconnected.
+    ///
+    /// # Errors
+    /// The error to send to the client. A rejected login has already been logged.
+    pub(crate) async fn authenticate(
+        &self,
+        wire: &mut Wire,
+        claim: LoginRequest<'_>,
+        database: &Database,
+    ) -> Result<Option<Authenticated>, Failure> {
+        match self.converse(wire, claim, database).await {
+            Ok(admitted) => Ok(Some(admitted)),
+            Err(Stop::Gone) => Ok(None),
+            Err(Stop::Wire(failure)) => Err(failure),
+            Err(Stop::Refused(why, error)) => {
+                metrics::FAILURES.with_label_values(&[why.label()]).inc();
+                let LoginRequest { user, database, peer, .. } = claim;
+                tracing::warn!(target: "audit", %peer, ?user, ?database, "login failed: {}", why.text());
+                self.trail.refused_login(peer.ip().to_canonical(), user, database, why.text());
+                Err(Failure::Fatal(error))
+            }
+        }
+    }
+
+    async fn converse(
+        &self,
+        wire: &mut Wire,
+        claim: LoginRequest<'_>,
+        database: &Database,
+    ) -> Result<Authenticated, Stop> {
+        let login = sextant_sql::login(database, claim.user, claim.database)?;
+        let address = claim.peer.ip().to_canonical();
+        let rules = self.rules.read().clone();
+        // Without configured authentication, any client may connect under any user name.
+        let is_open = rules.is_none() && !asks_for_passwords(database);
+        let (method, certificate) = match rules {
+            None if is_open => (Method::Trust, ClientCertificate::Any),
+            None => (Method::Md5, ClientCertificate::Any),
+            Some(rules) => {
+                let view = database.catalog.view(None);
+                let world = HbaContext { view: &view, role: login.is_role.then_some(login.role) };
+                let LoginRequest { user, database, .. } = claim;
+                let encrypted = wire.is_encrypted() || claim.encrypted;
+                let caller = Caller { user, database, address, encrypted };
+                match rules.find(&caller, &world) {
+                    Some(rule) if rule.method != Method::Reject => (rule.method, rule.certificate),
+                    found => {
+                        return Err(Stop::Refused(LoginFailure::Rules, rejected(&caller, found.is_some())));
+                    }
+                }
+            }
+        };
+        if certificate != ClientCertificate::Any && wire.certificate().is_none() {
+            return Err(refused(LoginFailure::Certificate, "connection requires a valid client certificate"));
+        }
+        let client_key = match method {
+            Method::Scram | Method::Md5 | Method::Password => {
+                let secret = secret(database).unwrap_or(self.secret);
+                self.check_password(wire, method, &login, address, secret).await?
+            }
+            _ => None,
+        };
+        let named = || wire.certificate().and_then(tls::common_name).is_some_and(|name| name == claim.user);
+        if certificate == ClientCertificate::Named && !named() {
+            let message = format!("certificate authentication failed for user \"{}\"", claim.user);
+            return Err(refused(LoginFailure::Certificate, message));
+        }
+        if !login.is_role && !is_open {
+            return Err(refused(LoginFailure::NoRole, format!("role \"{}\" does not exist", claim.user)));
+        }
+        login.admit().map_err(|error| Stop::Refused(LoginFailure::NoLogin, error))?;
+        Ok(Authenticated { login, client_key })
+    }
+
+    /// Returns how long to delay the rejection of a wrong password, or `None` if too many attempts are already being delayed.
+    async fn turn(&self, address: IpAddr, user: &str) -> Option<Duration> {
+        for _ in 0..LOOKS {
+            let wait = self.tries.lock().wait(address, user, self.opened.elapsed());
+            if wait.is_some() {
+                return wait;
+            }
+            tokio::time::sleep(LOOK).await;
+        }
+        None
+    }
+
+    async fn check_password(
+        &self,
+        wire: &mut Wire,
+        method: Method,
+        login: &Login,
+        address: IpAddr,
+        secret: Key,
+    ) -> Result<Option<Key>, Stop> {
+        let began = Instant::now();
+        let Some(wait) = self.turn(address, &login.name).await else {
+            let error = SqlError::new(
+                codes::TOO_MANY_CONNECTIONS,
+                format!("too many failed logins as user \"{}\" from this address", login.name),
+            );
+            return Err(Stop::Refused(
+                LoginFailure::TooManyTries,
+                error.hint("Wait a minute, and try again."),
+            ));
+        };
+        let known = verifier(login, method);
+        let stand_in = scram::mock_verifier(&secret, &login.name);
+        // `Some` if the password is correct, holding the client key if SCRAM was used.
+        let keyless = |fits: bool| fits.then_some(None);
+        let (fits, why) = match known {
+            Ok(Verifier::Md5(digits)) if method == Method::Md5 => {
+                (keyless(md5(wire, &digits).await?), LoginFailure::WrongPassword)
+            }
+            known => {
+                let why = known.as_ref().err().copied().unwrap_or(LoginFailure::WrongPassword);
+                let fits = match (method, known) {
+                    (Method::Password, known) => {
+                        keyless(in_clear(wire, &login.name, known.ok(), stand_in).await?)
+                    }
+                    (_, Ok(Verifier::Scram(scram))) => sasl(wire, scram).await?.map(Some),
+                    _ => sasl(wire, stand_in).await?.map(Some),
+                };
+                (fits, why)
+            }
+        };
+        if let Some(client_key) = fits {
+            self.tries.lock().succeeded(address, &login.name);
+            return Ok(client_key);
+        }
+        self.tries.lock().failed(address, &login.name, self.opened.elapsed());
+        // Only failures are delayed, so a client with the correct password never waits, even if it shares an attacker's address.
+        tokio::time::sleep(wait.saturating_sub(began.elapsed())).await;
+        let message = format!("password authentication failed for user \"{}\"", login.name);
+        Err(Stop::Refused(why, SqlError::new(codes::INVALID_PASSWORD, message)))
+    }
+}
+
+/// Returns the role's password verifier, or the reason why it has no usable one.
+fn verifier(login: &Login, method: Method) -> Result<Verifier, LoginFailure> {
+    if !login.is_role {
+        return Err(LoginFailure::NoRole);
+    }
+    let kept = login.password.as_deref().and_then(Verifier::parse).ok_or(LoginFailure::NoPassword)?;
+    if login.valid_until.is_some_and(|end| end < now_micros()) {
+        return Err(LoginFailure::Expired);
+    }
+    match kept {
+        Verifier::Md5(_) if method == Method::Scram => Err(LoginFailure::OtherMethod),
+        kept => Ok(kept),
+    }
+}
+
+/// Returns the secret from which the mock salts of nonexistent users are derived. It is the same on every engine and across
+/// restarts, and can be computed only with access to the password verifiers.
+fn secret(database: &Database) -> Option<Key> {
+    let view = database.catalog.view(None);
+    let verifier = view.roles().filter(|role| role.superuser).find_map(|role| role.password.clone())?;
+    Some(keyed_hash(&Key::default(), &[b"salts of nobody", verifier.as_bytes()]))
+}
+
+fn refused(why: LoginFailure, message: impl Into<String>) -> Stop {
+    Stop::Refused(why, SqlError::new(codes::INVALID_AUTHORIZATION, message))
+}
+
+/// Returns the pg_hba.conf rejection error, in PostgreSQL's wording so that users can search for it.
+fn rejected(caller: &Caller<'_>, by_a_rule: bool) -> SqlError {
+    let Caller { user, database, address, encrypted } = caller;
+    let how = if *encrypted { "SSL encryption" } else { "no encryption" };
+    let what = if by_a_rule { "pg_hba.conf rejects connection" } else { "no pg_hba.conf entry" };
+    let message = format!("{what} for host \"{address}\", user \"{user}\", database \"{database}\", {how}");
+    SqlError::new(codes::INVALID_AUTHORIZATION, message)
+}
+
+/// Reads the client's next authentication response.
+async fn answer(wire: &mut Wire, expected: &str) -> Result<Bytes, Stop> {
+    wire.flush().await?;
+    match wire.next().await? {
+        None => Err(Stop::Gone),
+        Some(frame) if frame.tag == b'p' => Ok(frame.body),
+        Some(frame) => {
+            Err(violation(format!("expected {expected} response, got message type {}", frame.tag)).into())
+        }
+    }
+}
+
+fn violation(message: impl Into<String>) -> SqlError {
+    SqlError::new(codes::PROTOCOL_VIOLATION, message)
+}
+
+/// Parses the text of a password message.
+fn password(body: &Bytes) -> SqlResult<&str> {
+    let mut cursor = Cursor::new(body);
+    let text = cursor.string().and_then(|text| cursor.end().map(|()| text));
+    match text {
+        Ok("") => Err(SqlError::new(codes::INVALID_PASSWORD, "empty password returned by client")),
+        text => text.map_err(|_| violation("invalid password packet size")),
+    }
+}
+
+async fn md5(wire: &mut Wire, digits: &str) -> Result<bool, Stop> {
+    let salt: [u8; 4] = random_bytes()?;
+    backend::ask_md5_password(&mut wire.out, salt);
+    let body = answer(wire, "password").await?;
+    let expected = format!("md5{}", md5_digits(&[digits.as_bytes(), &salt]));
+    Ok(password(&body)?.as_bytes().ct_eq(expected.as_bytes()).into())
+}
+
+async fn in_clear(
+    wire: &mut Wire,
+    user: &str,
+    known: Option<Verifier>,
+    stand_in: Scram,
+) -> Result<bool, Stop> {
+    backend::ask_password(&mut wire.out);
+    let body = answer(wire, "password").await?;
+    let (user, password) = (user.to_owned(), password(&body)?.to_owned());
+    // Hashing takes milliseconds, so it runs off the session threads. It takes equally long for users that do not exist.
+    let compare = move || match known {
+        Some(scram @ Verifier::Scram(_)) => scram.admits(&user, &password),
+        other => {
+            std::hint::black_box(Verifier::Scram(stand_in).admits(&user, &password));
+            other.is_some_and(|md5| md5.admits(&user, &password))
+        }
+    };
+    let compared = tokio::task::spawn_blocking(compare).await;
+    compared.map_err(|error| SqlError::internal(format!("could not verify the password: {error}")).into())
+}
+
+/// Runs the SCRAM exchange. Returns the client key if the password is correct.
+async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
+    let binding = wire.binding().map(<[u8]>::to_vec);
+    let offered = Mechanism::offered(binding.as_deref());
+    backend::offer_sasl(&mut wire.out, offered.iter().map(|mechanism| mechanism.name()));
+    let body = answer(wire, "SASL").await?;
+    let malformed = |_| violation("invalid SASL response");
+    let mut cursor = Cursor::new(&body);
+    let name = cursor.string().map_err(malformed)?;
+    let chosen = offered.iter().find(|mechanism| mechanism.name() == name);
+    let mechanism =
+        *chosen.ok_or_else(|| violation("client selected an invalid SASL authentication mechanism"))?;
+    let first = match cursor.i32().map_err(malformed)? {
+        // The client sent no initial response and waits for an empty challenge.
+        -1 => {
+            backend::continue_sasl(&mut wire.out, "");
+            answer(wire, "SASL").await?
+        }
+        len => Bytes::copy_from_slice(cursor.take(len.try_into().unwrap_or(usize::MAX)).map_err(malformed)?),
+    };
+    let (challenge, text) = scram::begin(mechanism, binding.as_deref(), &first, verifier, random_bytes()?)?;
+    backend::continue_sasl(&mut wire.out, &text);
+    let last = answer(wire, "SASL").await?;
+    Ok(challenge.finish(&last)?.map(|(text, client_key)| {
+        backend::finish_sasl(&mut wire.out, &text);
+        client_key
+    }))
+}
+
+fn random_bytes<const N: usize>() -> SqlResult<[u8; N]> {
+    let mut bytes = [0; N];
+    let filled = getrandom::fill(&mut bytes);
+    filled.map_err(|error| {
+        SqlError::internal(format!("could not get random numbers from the operating system: {error}"))
+    })?;
+    Ok(bytes)
+}

@@ -1,0 +1,352 @@
+//! Authentication and TLS for SQL clients.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | this one | holds and reloads the current rules and certificates |
+//! | [`rules`] | pg_hba.conf rules |
+//! | `login` | the authentication exchange |
+//! | `key_handoff` | hands a SCRAM client key to a router, so that it can move the session |
+//! | [`scram`] | the server side of SCRAM-SHA-256 |
+//! | [`tls`] | certificates and channel binding |
+//! | `throttle` | throttles password guessing |
+//! | `metrics` | failed logins and certificate expiry |
+//!
+//! Invariants: without rules and passwords, every client is accepted as a superuser. Once a superuser has a password, every client
+//! needs one. Reloading invalid files changes nothing. New rules and certificates do not affect open sessions.
+
+pub(crate) mod key_handoff;
+mod login;
+mod metrics;
+pub mod rules;
+pub mod scram;
+mod throttle;
+pub mod tls;
+
+use std::convert::Infallible;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+pub(crate) use login::{Authenticated, LoginRequest};
+pub(crate) use metrics::{HANDSHAKES, register as register_metrics};
+use parking_lot::{Mutex, RwLock};
+use rules::{ClientCertificate, Connections, Network, Rules};
+use sextant_node::pem;
+use sextant_node::pem::Stamp;
+use sextant_sql::{Database, HostRule};
+use sextant_values::password::Key;
+use throttle::LoginThrottle;
+use tls::Tls;
+use tokio::signal::unix::{SignalKind, signal};
+
+use crate::audit::Trail;
+use crate::audit::classes::Classes;
+
+/// The interval between checks for changed certificate files.
+const LOOK: Duration = Duration::from_secs(2);
+
+/// The paths of the authentication rules and the TLS files.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Files {
+    /// The pg_hba.conf file. Without it, passwords are required as soon as a superuser has one.
+    pub rules: Option<PathBuf>,
+    /// The TLS files. Without them, TLS is disabled.
+    pub tls: Option<tls::Files>,
+}
+
+/// The authenticator for SQL clients: it holds the current pg_hba.conf rules, the TLS configuration and the login throttle.
+pub struct Authenticator {
+    files: Files,
+    /// The address of the SQL port.
+    listen: SocketAddr,
+    /// The networks of proxies that are trusted to report their clients' addresses.
+    proxies: Vec<Network>,
+    rules: RwLock<Option<Arc<Rules>>>,
+    tls: RwLock<Option<Arc<Tls>>>,
+    tries: Mutex<LoginThrottle>,
+    /// The time origin for `tries`.
+    opened: Instant,
+    /// The secret for the mock SCRAM salts of nonexistent users, used while no superuser has a password.
+    secret: Key,
+    /// The audit trail that records failed logins.
+    trail: Arc<Trail>,
+}
+
+impl Authenticator {
+    /// Loads the rules and TLS files for the SQL port at `listen`.
+    ///
+    /// # Errors
+    /// A message that names the file, the line and the cause.
+    pub fn new(files: Files, listen: SocketAddr) -> Result<Arc<Authenticator>, String> {
+        Authenticator::noting(files, (listen, Vec::new()), Trail::new("", Classes::default()))
+    }
+
+    /// Like [`Authenticator::new`], but with an audit trail and the networks of trusted proxies.
+    ///
+    /// # Errors
+    /// A message that names the file, the line and the cause.
+    pub fn noting(
+        files: Files,
+        (listen, proxies): (SocketAddr, Vec<Network>),
+        trail: Arc<Trail>,
+    ) -> Result<Arc<Authenticator>, String> {
+        let rules = files.rules.as_deref().map(|path| files.read_rules(path)).transpose()?;
+        let tls = files.tls.as_ref().map(tls::Files::load).transpose().map_err(|error| error.to_string())?;
+        let mut secret = Key::default();
+        getrandom::fill(&mut secret)
+            .map_err(|error| format!("could not get random numbers from the operating system: {error}"))?;
+        let door = Authenticator {
+            files,
+            listen,
+            proxies,
+            rules: RwLock::new(rules.map(Arc::new)),
+            tls: RwLock::default(),
+            tries: Mutex::default(),
+            opened: Instant::now(),
+            secret,
+            trail,
+        };
+        door.take_tls(tls);
+        Ok(Arc::new(door))
+    }
+
+    /// Creates an authenticator for a loopback port, without rules or TLS.
+    #[must_use]
+    pub fn plain() -> Arc<Authenticator> {
+        Arc::new(Authenticator {
+            files: Files::default(),
+            listen: SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0),
+            proxies: Vec::new(),
+            rules: RwLock::default(),
+            tls: RwLock::default(),
+            tries: Mutex::default(),
+            opened: Instant::now(),
+            secret: Key::default(),
+            trail: Trail::new("", Classes::default()),
+        })
+    }
+
+    /// Whether `address` belongs to a trusted proxy, which may report its client's address.
+    pub(crate) fn is_trusted_proxy(&self, address: IpAddr) -> bool {
+        self.proxies.iter().any(|network| network.contains(address.to_canonical()))
+    }
+
+    /// Returns the audit trail for failed logins and for changes made by sessions.
+    pub(crate) fn trail(&self) -> &Arc<Trail> {
+        &self.trail
+    }
+
+    /// Returns the current TLS configuration, if TLS is enabled.
+    pub(crate) fn tls(&self) -> Option<Arc<Tls>> {
+        self.tls.read().clone()
+    }
+
+    fn take_tls(&self, tls: Option<Tls>) {
+        metrics::certificate_ends(tls.as_ref().and_then(|tls| tls.ends));
+        *self.tls.write() = tls.map(Arc::new);
+    }
+
+    /// Reloads all files on SIGHUP, and the certificates whenever they change. Never returns.
+    pub async fn watch(self: Arc<Authenticator>) -> Infallible {
+        let mut hangups = signal(SignalKind::hangup()).ok();
+        let mut seen = self.files.stamps();
+        loop {
+            let hangup = async {
+                match &mut hangups {
+                    Some(hangups) => hangups.recv().await,
+                    None => std::future::pending().await,
+                }
+            };
+            let asked = tokio::select! {
+                _ = hangup => true,
+                () = tokio::time::sleep(LOOK) => false,
+            };
+            let door = Arc::clone(&self);
+            let before = seen.clone();
+            // Read on a blocking thread, so that a hung file system does not stall other tasks.
+            if let Ok(now) = tokio::task::spawn_blocking(move || door.reload(asked, &before)).await {
+                seen = now;
+            }
+        }
+    }
+
+    /// Reloads all files if `asked`, or the TLS files if they changed. Returns their metadata for change detection.
+    fn reload(&self, asked: bool, before: &[Stamp]) -> Vec<Stamp> {
+        let now = self.files.stamps();
+        if asked && let Some(path) = &self.files.rules {
+            match self.files.read_rules(path) {
+                Ok(rules) => {
+                    tracing::info!(file = %path.display(), "authentication rules reloaded; they apply to new connections");
+                    *self.rules.write() = Some(Arc::new(rules));
+                    self.trail.record_reload("rules read again", Ok(path.display().to_string()));
+                }
+                Err(error) => {
+                    tracing::error!(
+                        "could not reload the authentication rules; keeping the previous rules: {error}"
+                    );
+                    self.trail.record_reload("rules read again", Err(&error));
+                }
+            }
+        }
+        if (asked || now != before)
+            && let Some(files) = &self.files.tls
+        {
+            match files.load() {
+                Ok(tls) => {
+                    tracing::info!(file = %files.certificate.display(), "certificate reloaded; it applies to new connections");
+                    self.take_tls(Some(tls));
+                    let file = files.certificate.display().to_string();
+                    self.trail.record_reload("certificate read again", Ok(file));
+                }
+                Err(error) => {
+                    tracing::error!("could not reload the certificate; keeping the previous one: {error}");
+                    self.trail.record_reload("certificate read again", Err(&error.to_string()));
+                }
+            }
+        }
+        if asked && self.files == Files::default() {
+            tracing::warn!("SIGHUP changes nothing: there are no rules and no certificate to read again");
+        }
+        now
+    }
+
+    /// Returns a warning with the reason if remote clients can connect without authentication.
+    #[must_use]
+    pub fn is_open_to_all(&self, database: &Database) -> Option<String> {
+        if self.listen.ip().is_loopback() {
+            return None;
+        }
+        let rules = self.rules.read().clone();
+        let why = match (rules, &self.files.rules) {
+            (Some(rules), Some(path)) => {
+                format!("line {} of {} asks for no password", rules.open_line()?, path.display())
+            }
+            _ if asks_for_passwords(database) => return None,
+            _ => "no superuser has a password, and there are no rules".to_owned(),
+        };
+        Some(format!("everybody who reaches {} is let in: {why}", self.listen))
+    }
+}
+
+impl Authenticator {
+    /// Returns the rules in the file on disk for `pg_hba_file_rules`. They may not be loaded yet, so errors are visible before a
+    /// reload.
+    pub(crate) fn host_rules(&self) -> Vec<HostRule> {
+        let Some(path) = &self.files.rules else { return Vec::new() };
+        match std::fs::read_to_string(path) {
+            Ok(text) => rules::shown::shown(&text),
+            Err(error) => {
+                let error = format!("could not open file \"{}\": {error}", path.display());
+                vec![HostRule { error: Some(error), ..HostRule::default() }]
+            }
+        }
+    }
+}
+
+/// Whether passwords are required in the absence of rules. Superusers without LOGIN count too, so that revoking LOGIN from the
+/// only one with a password does not disable authentication.
+fn asks_for_passwords(database: &Database) -> bool {
+    let view = database.catalog.view(None);
+    view.roles().any(|role| role.superuser && role.password.is_some())
+}
+
+impl Files {
+    fn read_rules(&self, path: &Path) -> Result<Rules, String> {
+        let name = path.display();
+        let text = std::fs::read_to_string(path).map_err(|error| format!("cannot read {name}: {error}"))?;
+        let rules = rules::parse(&text).map_err(|mistakes| {
+            let told: Vec<String> = mistakes.iter().map(|mistake| format!("{name}, {mistake}")).collect();
+            told.join("; ")
+        })?;
+        let wants = |rule: &&rules::Rule| rule.certificate != ClientCertificate::Any;
+        let has_authorities = self.tls.as_ref().is_some_and(|tls| tls.authorities.is_some());
+        if let Some(rule) = rules.iter().find(wants).filter(|_| !has_authorities) {
+            return Err(format!(
+                "{name}, line {}: client certificates can only be checked with ssl_ca_file, which is not set",
+                rule.line
+            ));
+        }
+        if self.tls.is_none()
+            && let Some(rule) = rules.iter().find(|rule| rule.connections == Connections::Encrypted)
+        {
+            tracing::warn!(
+                "{name}, line {}: the rule can never match, because ssl_cert_file is not set and TLS is disabled",
+                rule.line
+            );
+        }
+        Ok(rules)
+    }
+
+    /// Returns the metadata of the TLS files, for change detection.
+    fn stamps(&self) -> Vec<Stamp> {
+        pem::stamps(self.tls.iter().flat_map(tls::Files::paths))
+    }
+}
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `Authenticator`")]
+pub use self::Authenticator as Door;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn everywhere() -> SocketAddr {
+        "0.0.0.0:5432".parse().expect("an address")
+    }
+
+    #[test]
+    fn bad_rules_keep_a_door_shut_and_change_no_open_one() {
+        let dir = tempfile::tempdir().expect("a folder");
+        let path = dir.path().join("pg_hba.conf");
+        let write = |text: &str| std::fs::write(&path, text).expect("written");
+        let files = Files { rules: Some(path.clone()), tls: None };
+        write("host all all all trust\nhost all all all magic");
+        let error = Authenticator::new(files.clone(), everywhere()).err().expect("refused");
+        assert!(error.contains("pg_hba.conf, line 2: invalid authentication method \"magic\""), "{error}");
+        write("hostssl all all all cert");
+        let error = Authenticator::new(files.clone(), everywhere()).err().expect("refused");
+        assert!(error.contains("line 1") && error.contains("ssl_ca_file"), "{error}");
+
+        write("host all all all reject");
+        let door = Authenticator::new(files, everywhere()).expect("good rules");
+        let now = || door.rules.read().clone().expect("rules");
+        let first = now();
+        write("host all all all");
+        door.reload(true, &[]);
+        assert_eq!(now(), first);
+        write("host all all all md5");
+        door.reload(false, &[]);
+        assert_eq!(now(), first, "only who asks gets new rules");
+        door.reload(true, &[]);
+        assert_eq!(now().iter().next().map(|rule| rule.method), Some(rules::Method::Md5));
+    }
+
+    #[test]
+    fn a_new_certificate_is_taken_when_it_is_whole() {
+        let dir = tempfile::tempdir().expect("a folder");
+        let path = |name: &str| dir.path().join(name);
+        let tls = tls::Files { certificate: path("crt"), key: path("key"), authorities: None, revoked: None };
+        let make = || rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("a certificate");
+        let write = |name: &str, text: String| {
+            // Replace the file by renaming, as certificate renewal tools do.
+            std::fs::write(path("new"), text).expect("written");
+            std::fs::rename(path("new"), path(name)).expect("renamed");
+        };
+        let (first, second) = (make(), make());
+        write("crt", first.cert.pem());
+        write("key", first.signing_key.serialize_pem());
+        let door =
+            Authenticator::new(Files { rules: None, tls: Some(tls) }, everywhere()).expect("good files");
+        let binding = || door.tls().and_then(|tls| tls.binding.clone());
+        let (before, seen) = (binding(), door.files.stamps());
+        assert_eq!(door.reload(false, &seen), seen);
+        write("crt", second.cert.pem());
+        let seen = door.reload(false, &seen);
+        assert_eq!(binding(), before, "its key is still the old one's");
+        write("key", second.signing_key.serialize_pem());
+        door.reload(false, &seen);
+        assert_ne!(binding(), before);
+    }
+}

@@ -1,0 +1,543 @@
+//! Utility statements that the session executes without a plan, such as transaction control, SET and PREPARE.
+
+use std::borrow::Cow;
+use std::pin::pin;
+use std::sync::Arc;
+
+use sextant_parser::ast::TypeName;
+use sextant_sql::catalog::NameResolver;
+use sextant_sql::{
+    Channels, Column, ExecutedWithin, IsolationLevel, ParsedStatement, Reindexed, StatementKind,
+    TransactionModes,
+};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_text, sqlstate, text_of};
+
+use super::block::State;
+use super::portal::{Portal, Statement};
+use super::rows::Formats;
+use super::run::{PortalOutcome, Tag};
+use super::travel::AS_OF;
+use super::{Failure, Session, rows};
+use crate::wire::Wire;
+
+/// Returns an error like "VACUUM cannot run inside a transaction block".
+pub(super) fn not_in_block(what: &str) -> SqlError {
+    SqlError::new(sqlstate::ACTIVE_TRANSACTION, format!("{what} cannot run inside a transaction block"))
+}
+
+/// Returns a result column of type text.
+pub(super) fn text_column(name: &str) -> Column {
+    Column::new(name, SqlType::TEXT)
+}
+
+impl Session {
+    /// Runs a utility statement and returns its command tag. If `describe` is set, a RowDescription precedes any rows.
+    pub(super) async fn run_utility(
+        &mut self,
+        portal: &Portal,
+        describe: bool,
+        wire: &mut Wire,
+    ) -> Result<Tag, Failure> {
+        use StatementKind as K;
+        let statement = Arc::clone(&portal.statement);
+        let kind = statement.kind();
+        self.refuse_in_failed(kind)?;
+        // Release the locks that Parse took for another statement, because they could block this statement's own transactions.
+        if std::mem::take(&mut self.block.only_planned) && !matches!(kind, K::Declare { .. }) {
+            self.block.txn = None;
+        }
+        if self.block.state == State::Idle {
+            self.block.state = State::Implicit;
+        }
+        match kind {
+            K::Begin(..)
+            | K::Commit { .. }
+            | K::Rollback { .. }
+            | K::SetTransaction { .. }
+            | K::SetSnapshot(_) => Ok(Cow::Borrowed(self.run_transaction_control(kind, wire).await?)),
+            // Boxed, so that the futures of frequent statements do not include the state of rare ones.
+            _ => {
+                let done = Box::pin(self.run_other_utility(kind, portal, describe, wire)).await;
+                self.audit_standalone(&statement, &done);
+                let tag = done?;
+                self.end_statement();
+                Ok(tag)
+            }
+        }
+    }
+
+    async fn run_other_utility(
+        &mut self,
+        kind: &StatementKind,
+        portal: &Portal,
+        describe: bool,
+        wire: &mut Wire,
+    ) -> Result<Tag, Failure> {
+        use StatementKind as K;
+        match kind {
+            K::Savepoint(name) => Ok(self.set_savepoint(name).map(|()| "SAVEPOINT".into())?),
+            K::Release(name) => Ok(self.release_savepoint(name).map(|()| "RELEASE".into())?),
+            K::RollbackTo(name) => Ok(self.rollback_to_savepoint(name).map(|()| "ROLLBACK".into())?),
+            K::Set { name, value, .. } if name.eq_ignore_ascii_case(AS_OF) => {
+                self.set_as_of(value.as_deref()).await.map(|()| "SET".into())
+            }
+            K::Reset(Some(name)) if name.eq_ignore_ascii_case(AS_OF) => {
+                self.set_as_of(None).await.map(|()| "RESET".into())
+            }
+            K::Set { name, value, local } => Ok(self.set(name, value.as_deref(), *local, wire)?),
+            K::SetConstraints(settings) => self.set_constraints(settings, wire).await,
+            K::Reset(name) => Ok(self.reset(name.as_deref())?),
+            K::Show(name) => Ok(self.show(name, portal, describe, wire)?),
+            K::Discard(what) => self.discard(what).await,
+            K::Prepare { name, types, statement } => self.prepare_named(name, types, statement, portal).await,
+            K::Execute { name, parameters, within } => {
+                let asked = (parameters.as_deref(), within.as_ref());
+                self.execute_named(name, asked, portal, describe, wire).await
+            }
+            K::Deallocate(name) => Ok(self.deallocate(name.as_deref())?),
+            K::Declare { name, options, query } => self.declare((name, *options), query, portal, wire).await,
+            K::Fetch { name, direction, is_move } => {
+                self.fetch((name, *direction, *is_move), portal, describe, wire).await
+            }
+            K::Close(name) => Ok(self.close_cursor(name.as_deref())?),
+            K::RenameDatabase { from, to } => self.rename_database(from, to, wire).await,
+            K::CreateDatabase => self.change_databases("CREATE DATABASE", portal, wire).await,
+            K::DropDatabase => self.change_databases("DROP DATABASE", portal, wire).await,
+            K::Vacuum(spec) => self.vacuum(spec, wire).await,
+            K::Reindex(spec) => self.reindex(spec, wire).await,
+            K::CreateIndexConcurrently | K::DropIndexConcurrently => {
+                self.index_concurrently(kind, portal, wire).await
+            }
+            K::CopyFrom(spec) => self.copy_in(spec, wire).await,
+            K::Listen(channel) => {
+                self.mailbox.listen(channel);
+                Ok("LISTEN".into())
+            }
+            K::Unlisten(channel) => {
+                self.mailbox.unlisten((channel != "*").then_some(channel));
+                Ok("UNLISTEN".into())
+            }
+            K::Checkpoint => {
+                sextant_sql::checkpoint(&self.db, &self.context)?;
+                Ok("CHECKPOINT".into())
+            }
+            K::Notify { channel, payload } => {
+                self.mailbox.notify(channel, payload)?;
+                Ok("NOTIFY".into())
+            }
+            _ => Err(SqlError::unsupported("this statement").into()),
+        }
+    }
+
+    async fn run_transaction_control(
+        &mut self,
+        kind: &StatementKind,
+        wire: &mut Wire,
+    ) -> Result<&'static str, Failure> {
+        match kind {
+            StatementKind::Begin(modes, tag) => {
+                self.begin(*modes, wire)?;
+                Ok(*tag)
+            }
+            StatementKind::Commit { chain } => self.commit_block(*chain, wire).await,
+            StatementKind::Rollback { chain } => {
+                self.rollback_block(*chain, wire)?;
+                Ok("ROLLBACK")
+            }
+            StatementKind::SetTransaction { session, modes } => {
+                self.set_transaction(*session, *modes, wire)?;
+                Ok("SET")
+            }
+            StatementKind::SetSnapshot(name) => {
+                if !self.is_in_block() {
+                    self.warn_no_block("SET TRANSACTION", wire);
+                }
+                self.import_snapshot(name)?;
+                Ok("SET")
+            }
+            _ => Err(SqlError::internal("not a statement about the transaction block").into()),
+        }
+    }
+
+    fn set_transaction(&mut self, session: bool, modes: TransactionModes, wire: &mut Wire) -> SqlResult<()> {
+        if !session {
+            if !self.is_in_block() {
+                self.warn_no_block("SET TRANSACTION", wire);
+            }
+            return self.set_modes(modes);
+        }
+        let mut settings = self.settings.lock();
+        modes
+            .settings()
+            .try_for_each(|(name, value)| settings.set(&format!("default_{name}"), Some(value), false))
+    }
+
+    async fn set_constraints(
+        &mut self,
+        settings: &sextant_sql::ConstraintSettings,
+        wire: &mut Wire,
+    ) -> Result<Tag, Failure> {
+        if !self.is_in_block() {
+            self.warn_no_block("SET CONSTRAINTS", wire);
+        }
+        self.ensure_transaction()?;
+        let Some(txn) = self.block.txn.as_mut() else { return Ok("SET CONSTRAINTS".into()) };
+        let work = pin!(sextant_sql::set_constraints(&self.db, &self.context, txn, settings));
+        self.guard.run(wire, work).await?;
+        Ok("SET CONSTRAINTS".into())
+    }
+
+    fn set(&mut self, name: &str, value: Option<&str>, local: bool, wire: &mut Wire) -> SqlResult<Tag> {
+        if local && !self.is_in_block() {
+            self.warn_no_block("SET LOCAL", wire);
+        }
+        match (name, value) {
+            ("transaction_isolation", Some(value)) => {
+                let isolation = IsolationLevel::named(value);
+                if isolation.is_none() {
+                    self.settings.lock().set(name, Some(value), true)?;
+                }
+                self.set_modes(TransactionModes { isolation, ..TransactionModes::default() })?;
+            }
+            ("transaction_read_only" | "transaction_deferrable", Some(value)) => {
+                // Validate the value on a copy of the settings. The transaction block stores it.
+                let mut probe = self.settings.lock().clone();
+                probe.set(name, Some(value), true)?;
+                let on = Some(probe.get(name) == "on");
+                let mut modes = TransactionModes::default();
+                if name == "transaction_read_only" {
+                    modes.read_only = on;
+                } else {
+                    modes.deferrable = on;
+                }
+                self.set_modes(modes)?;
+            }
+            (name, value) => {
+                if let Some(value) = value {
+                    self.refresh();
+                    self.ask_for_role(name, value)?;
+                }
+                self.settings.lock().set(name, value, local)?;
+            }
+        }
+        Ok(Cow::Borrowed("SET"))
+    }
+
+    fn reset(&mut self, name: Option<&str>) -> SqlResult<Tag> {
+        match name {
+            None => self.settings.lock().reset_all(),
+            Some(name) => self.settings.lock().set(name, None, false)?,
+        }
+        Ok(Cow::Borrowed("RESET"))
+    }
+
+    fn show(&mut self, name: &str, portal: &Portal, describe: bool, wire: &mut Wire) -> SqlResult<Tag> {
+        let columns = show_columns(name);
+        if describe {
+            rows::describe(&mut wire.out, &columns, &Formats::Text);
+        }
+        let (plain, encoding) = (&Formatting::default(), self.derived.encoding);
+        self.show_modes();
+        let settings = self.settings.lock();
+        if name == "all" {
+            for setting in settings.all() {
+                let row = [setting.name, &setting.shown, setting.about].map(Datum::text);
+                rows::write(&mut wire.out, &row, &columns, &portal.formats, (plain, encoding))?;
+            }
+        } else {
+            let value = settings.show(name)?;
+            rows::write(&mut wire.out, &[Datum::text(value)], &columns, &portal.formats, (plain, encoding))?;
+        }
+        Ok(Cow::Borrowed("SHOW"))
+    }
+
+    async fn discard(&mut self, what: &str) -> Result<Tag, Failure> {
+        match what {
+            "ALL" if self.block.is_explicit() => return Err(not_in_block("DISCARD ALL").into()),
+            "ALL" => {
+                self.set_as_of(None).await?;
+                self.portals.clear();
+                self.statements.clear();
+                self.plans.clear();
+                self.settings.lock().set("session_authorization", None, false)?;
+                self.settings.lock().reset_all();
+                if let Some(locks) = self.context.shared_locks() {
+                    locks.unlock_all();
+                }
+                self.mailbox.unlisten(None);
+                self.context.forget_values();
+                sextant_sql::drop_temporary(&self.db, &self.context).await?;
+                return Ok(Cow::Borrowed("DISCARD ALL"));
+            }
+            "PLANS" => self.plans.clear(),
+            "SEQUENCES" => self.context.forget_values(),
+            _ => {}
+        }
+        Ok(format!("DISCARD {what}").into())
+    }
+
+    async fn prepare_named(
+        &mut self,
+        name: &str,
+        types: &[TypeName],
+        parsed: &Arc<ParsedStatement>,
+        outer: &Portal,
+    ) -> Result<Tag, Failure> {
+        self.statements.check_free(name)?;
+        let types = sextant_sql::type_oids(&self.db, &self.context, self.block.txn.as_mut(), types)?;
+        let statement = self.statement_of(ParsedStatement::clone(parsed), types.into()).await?;
+        let text = outer.statement.parsed.as_ref().unwrap_or(parsed).source();
+        self.statements.list(name, text.clone(), &statement, true);
+        self.statements.put(name, statement);
+        Ok(Cow::Borrowed("PREPARE"))
+    }
+
+    async fn execute_named(
+        &mut self,
+        name: &str,
+        (parameters, within): (Option<&ParsedStatement>, Option<&ExecutedWithin>),
+        outer: &Portal,
+        describe: bool,
+        wire: &mut Wire,
+    ) -> Result<Tag, Failure> {
+        let statement = Arc::clone(self.statements.get(name)?);
+        let (Some(plan), Some(prepared)) = (&statement.plan, &statement.parsed) else {
+            return Err(SqlError::unsupported("EXECUTE of this kind of statement").into());
+        };
+        let statement = match within {
+            Some(within) => {
+                let types = plan.parameters.iter().map(|ty| ty.oid).collect();
+                self.statement_of(within.with(prepared)?, types).await?
+            }
+            None => self.replan_if_stale(name, statement).await?,
+        };
+        let values = match parameters {
+            Some(select) => self.values_of(select, &statement, wire).await?,
+            None => Vec::new(),
+        };
+        let needed = statement.parameters().len();
+        if values.len() != needed {
+            return Err(SqlError::syntax(format!(
+                "wrong number of parameters for prepared statement \"{name}\""
+            ))
+            .detail(format!("Expected {needed} parameters but got {}.", values.len()))
+            .into());
+        }
+        let mut portal = Portal::new(&statement, values, outer.formats.clone());
+        if describe && !portal.columns().is_empty() {
+            rows::describe(&mut wire.out, portal.columns(), &portal.formats);
+        }
+        match self.run_planned(&mut portal, 0, wire).await? {
+            PortalOutcome::Done(tag) => Ok(tag),
+            PortalOutcome::Suspended => {
+                Err(SqlError::internal("a portal without limit was suspended").into())
+            }
+        }
+    }
+
+    /// Evaluates the arguments of EXECUTE, given as a SELECT without FROM, and converts them to the statement's parameter types.
+    async fn values_of(
+        &mut self,
+        select: &ParsedStatement,
+        statement: &Statement,
+        wire: &Wire,
+    ) -> Result<Vec<Datum>, Failure> {
+        let types = statement.parameters();
+        let plan = self.plan(select, &[]).await?;
+        let mut running = self.start(&plan, &StatementKind::Query, Vec::new())?;
+        let mut values = Vec::new();
+        while self.pull(&mut running, wire).await? {
+            if let Some(row) = running.batch.rows().next() {
+                values = row.to_vec();
+            }
+        }
+        let given = plan.columns.iter().map(|column| column.ty);
+        let session = self.context.session();
+        let none = NameResolver::new(None, &[]);
+        let names = statement.plan.as_ref().map_or(none, |plan| plan.names(&session.search_path));
+        for ((value, from), to) in values.iter_mut().zip(given).zip(types) {
+            if from.oid != to.oid && !value.is_null() {
+                let formatting =
+                    Formatting { styles: &self.derived.styles, catalog: &names, began: self.began() };
+                *value = decode_text(&text_of(value, from, &formatting), *to, &formatting)?;
+            }
+        }
+        Ok(values)
+    }
+
+    fn deallocate(&mut self, name: Option<&str>) -> SqlResult<Tag> {
+        match name {
+            None => {
+                self.statements.clear();
+                Ok(Cow::Borrowed("DEALLOCATE ALL"))
+            }
+            Some(name) => {
+                self.statements.get(name)?;
+                self.statements.remove(name);
+                Ok(Cow::Borrowed("DEALLOCATE"))
+            }
+        }
+    }
+
+    /// Executes CREATE INDEX CONCURRENTLY or DROP INDEX CONCURRENTLY.
+    async fn index_concurrently(
+        &mut self,
+        kind: &StatementKind,
+        portal: &Portal,
+        wire: &mut Wire,
+    ) -> Result<Tag, Failure> {
+        let tag = match kind {
+            StatementKind::DropIndexConcurrently => "DROP INDEX",
+            _ => "CREATE INDEX",
+        };
+        if self.block.is_explicit() {
+            return Err(not_in_block(&format!("{tag} CONCURRENTLY")).into());
+        }
+        if self.read_only() {
+            let message = format!("cannot execute {tag} in a read-only transaction");
+            return Err(SqlError::new(sqlstate::READ_ONLY_TRANSACTION, message).into());
+        }
+        let Some(statement) = &portal.statement.parsed else { return Ok(tag.into()) };
+        let limit = self.derived.lock_timeout;
+        let work = pin!(sextant_sql::index_concurrently(&self.db, &self.context, statement, limit));
+        for notice in self.guard.run_to_commit(wire, work).await? {
+            self.notify(notice.severity, &notice.fields, wire);
+        }
+        Ok(tag.into())
+    }
+
+    /// Executes ALTER DATABASE RENAME.
+    async fn rename_database(&mut self, from: &str, to: &str, wire: &Wire) -> Result<Tag, Failure> {
+        self.may_change_databases("ALTER DATABASE", "ALTER DATABASE RENAME")?;
+        let limit = self.derived.lock_timeout;
+        let work = pin!(sextant_sql::rename_database(&self.db, &self.context, (from, to), limit));
+        self.guard.run_to_commit(wire, work).await?;
+        Ok("ALTER DATABASE".into())
+    }
+
+    /// Executes CREATE DATABASE or DROP DATABASE.
+    async fn change_databases(
+        &mut self,
+        tag: &'static str,
+        portal: &Portal,
+        wire: &mut Wire,
+    ) -> Result<Tag, Failure> {
+        self.may_change_databases(tag, tag)?;
+        let Some(statement) = &portal.statement.parsed else { return Ok(tag.into()) };
+        let limit = self.derived.lock_timeout;
+        let work = pin!(sextant_sql::change_databases(&self.db, &self.context, statement, limit));
+        for notice in self.guard.run_to_commit(wire, work).await? {
+            self.notify(notice.severity, &notice.fields, wire);
+        }
+        Ok(tag.into())
+    }
+
+    fn may_change_databases(&self, tag: &str, what: &str) -> SqlResult<()> {
+        if self.block.is_explicit() {
+            return Err(not_in_block(what));
+        }
+        if self.read_only() {
+            let message = format!("cannot execute {tag} in a read-only transaction");
+            return Err(SqlError::new(sqlstate::READ_ONLY_TRANSACTION, message));
+        }
+        Ok(())
+    }
+
+    async fn reindex(&mut self, spec: &sextant_sql::ReindexSpec, wire: &mut Wire) -> Result<Tag, Failure> {
+        if let Some(what) = spec.own_transactions() {
+            if self.block.is_explicit() {
+                return Err(not_in_block(what).into());
+            }
+            let limit = self.derived.lock_timeout;
+            let work = pin!(match spec.of {
+                Reindexed::Index | Reindexed::Table => {
+                    sextant_sql::reindex_concurrently(&self.db, &self.context, spec, limit)
+                }
+                _ => sextant_sql::reindex_all(&self.db, &self.context, spec, limit),
+            });
+            for notice in self.guard.run_to_commit(wire, work).await? {
+                self.notify(notice.severity, &notice.fields, wire);
+            }
+            return Ok("REINDEX".into());
+        }
+        self.ensure_transaction()?;
+        let Some(txn) = self.block.txn.as_mut() else { return Ok("REINDEX".into()) };
+        let told = {
+            let work = pin!(sextant_sql::reindex(&self.db, &self.context, txn, spec));
+            self.guard.run(wire, work).await?
+        };
+        for notice in told {
+            self.notify(notice.severity, &notice.fields, wire);
+        }
+        Ok("REINDEX".into())
+    }
+
+    async fn vacuum(&mut self, spec: &sextant_sql::VacuumSpec, wire: &Wire) -> Result<Tag, Failure> {
+        if spec.vacuum && self.block.is_explicit() {
+            return Err(not_in_block("VACUUM").into());
+        }
+        let txn = self.block.txn.as_mut();
+        let work = pin!(sextant_sql::vacuum(&self.db, &self.context, txn, spec));
+        Ok(Cow::Borrowed(self.guard.run(wire, work).await?))
+    }
+
+    /// Returns the result columns of `statement`, or `None` if it returns no rows.
+    pub(super) fn columns_of(&self, statement: &Statement) -> Option<Cow<'_, [Column]>> {
+        let of_plan = |plan: &Option<Arc<sextant_sql::Prepared>>| match plan {
+            // A SELECT without columns still returns rows.
+            Some(plan) if !plan.columns.is_empty() || matches!(plan.kind, StatementKind::Query) => {
+                Some(Cow::Owned(plan.columns.clone()))
+            }
+            _ => None,
+        };
+        match statement.kind() {
+            StatementKind::CopyTo(_) => None,
+            StatementKind::Show(name) => Some(Cow::Owned(show_columns(name))),
+            StatementKind::Execute { within: Some(within), .. } => within.columns().map(Cow::Owned),
+            StatementKind::Execute { name, .. } => of_plan(&self.statements.get(name).ok()?.plan),
+            StatementKind::Fetch { is_move: true, .. } => None,
+            StatementKind::Fetch { name, .. } => match self.portals.get(name) {
+                Ok(portal) => of_plan(&portal.plan),
+                Err(_) => of_plan(&sextant_sql::cursor_query(self.block.txn.as_ref()?, name)),
+            },
+            _ => of_plan(&statement.plan),
+        }
+    }
+
+    /// Copies the settings that affect statements into the SQL layer's session context.
+    pub(super) fn share_settings(&mut self) {
+        let settings = self.settings.lock();
+        let styles = &self.derived.styles;
+        self.context.change(|session| {
+            session.search_path = settings.search_path();
+            if let Some((owner, role)) = settings.identities() {
+                session.session_role = owner.role;
+                session.role = role.role;
+            }
+            session.styles = styles.clone();
+            let of = |name: &&str| ((*name).to_owned(), settings.get(name).to_owned());
+            session.settings = OF_STATEMENTS.iter().map(of).collect();
+        });
+    }
+}
+
+/// The settings that the planner and executor read.
+const OF_STATEMENTS: [&str; 10] = [
+    "hash_mem_multiplier",
+    "maintenance_work_mem",
+    "row_security",
+    "sextant.debug_parallel",
+    "sextant.debug_rewrites",
+    "sextant.debug_spill",
+    "sextant.debug_storage_filters",
+    "sextant.debug_vectorized",
+    "sextant.storage_filters",
+    "work_mem",
+];
+
+fn show_columns(name: &str) -> Vec<Column> {
+    if name == "all" {
+        return ["name", "setting", "description"].map(text_column).into();
+    }
+    vec![text_column(super::settings::canonical_name(name))]
+}

@@ -1,0 +1,173 @@
+//! Multi-key (inverted) indexes, which have one entry for each element inside a row's values.
+//!
+//! All invariants of ordinary indexes apply. A row may have thousands of keys, so this code avoids rereading the row for each key.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::ops::Bound;
+
+use sextant_pages::btree::RunEntry;
+use sextant_pages::buffer::{Step, Stop, StorageError};
+
+use super::build::{BuildError, Claims};
+use super::garbage::{Candidate, GarbageKind};
+use super::index::{entry_key, split_entry};
+use super::leaves::copy_leaf;
+use super::prefetch::TreePrefetch;
+use super::run::put_run;
+use super::sweep::{Sweep, SweepOutcome};
+use super::{Index, RowId, Table, VacuumReport};
+use crate::spill::Sorted;
+use crate::txn::version::Header;
+use crate::txn::{KeyRange, Outcome, Transaction, TxnError};
+
+/// The memory, in bytes, in which vacuum sorts the entries that an index should have.
+const MEMORY: usize = 16 << 20;
+
+impl Index {
+    /// Returns a row version with the out-of-line values that the index reads filled in, or `None` if one is too long.
+    pub(super) fn whole<'b>(
+        &self,
+        table: &Table,
+        row: RowId,
+        header: &Header,
+        bytes: &'b [u8],
+    ) -> Step<Option<Cow<'b, [u8]>>> {
+        if !header.large {
+            return Ok(Some(bytes.into()));
+        }
+        match table.with_key_values(row, bytes, &self.reads) {
+            Err(Stop::Failed(StorageError::KeySourceTooLarge { .. })) => Ok(None),
+            whole => whole.map(Some),
+        }
+    }
+
+    /// Inserts the keys of rows that were just inserted or updated. Existing entries are left unchanged.
+    pub async fn insert_several(
+        &self,
+        txn: &mut Transaction,
+        table: &Table,
+        keys: impl IntoIterator<Item = (RowId, Vec<u8>)>,
+    ) -> Result<(), TxnError> {
+        let mut entries: Vec<Vec<u8>> = keys.into_iter().map(|(row, key)| entry_key(&key, row)).collect();
+        entries.sort_unstable();
+        let run: Vec<RunEntry<'_>> = entries.iter().map(|entry| (&entry[..], &[][..])).collect();
+        put_run(table.system.pool(), &self.tree, &run).await?;
+        entries.iter().try_for_each(|entry| txn.wrote(self.oid, || KeyRange::key(entry)))
+    }
+
+    /// Records that an update removed these keys from a row, so that their entries are cleaned up later.
+    pub async fn leave_several(
+        &self,
+        txn: &mut Transaction,
+        table: &Table,
+        row: RowId,
+        keys: Vec<Vec<u8>>,
+    ) -> Result<(), TxnError> {
+        let by = txn.write_id().await?;
+        table.shared.garbage.add(Candidate { by, row, what: GarbageKind::Entries(self.oid, keys) });
+        Ok(())
+    }
+}
+
+impl Sweep<'_> {
+    /// Removes the row's entries for those `keys` that no possibly visible version has.
+    pub(super) async fn entries(
+        &self,
+        index: &Index,
+        keys: &[Vec<u8>],
+        row: RowId,
+    ) -> Result<SweepOutcome, TxnError> {
+        let Some(_held) = self.lock(row).await else {
+            return Ok(SweepOutcome::Busy);
+        };
+        let needed = match self.table.stored(row).await? {
+            Some(value) => self.needed_keys(index, row, &value).await?,
+            None => BTreeSet::new(),
+        };
+        let mut report = VacuumReport::default();
+        for key in keys.iter().filter(|key| !needed.contains(*key)) {
+            let removed = self.remove(&index.tree, &entry_key(key, row), None).await?;
+            report.entries_removed += u64::from(removed);
+        }
+        Ok(if report.entries_removed > 0 { SweepOutcome::Removed(report) } else { SweepOutcome::Kept })
+    }
+
+    /// Returns the keys of all row versions that a snapshot may still see.
+    async fn needed_keys(
+        &self,
+        index: &Index,
+        row: RowId,
+        value: &[u8],
+    ) -> Result<BTreeSet<Vec<u8>>, TxnError> {
+        let step = || {
+            let mut needed = BTreeSet::new();
+            self.table.system.each_version(&self.table.tree, row.0, value, |header, outcome, bytes| {
+                if !header.deleted {
+                    let keys = index.keys(self.table, row, header, bytes)?;
+                    needed.extend(keys.into_iter().map(|key| key.bytes));
+                }
+                Ok(!matches!(outcome, Outcome::Committed(lsn) if lsn <= self.horizon))
+            })?;
+            Ok(needed)
+        };
+        Ok(self.pool().run(step).await?)
+    }
+
+    /// Vacuums a multi-key index. The entries that the rows require are sorted and merged with the existing ones, and only the
+    /// surplus entries are checked individually.
+    pub(super) async fn index_of_several(
+        &self,
+        index: &Index,
+        report: &mut VacuumReport,
+    ) -> Result<(), TxnError> {
+        let mut wanted = RequiredEntries::new(index.sorted(self.table, MEMORY).await)?;
+        let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
+        while let Some(start) = from {
+            ahead.next(&self.table.system, &index.tree, &start);
+            let (entries, next) = copy_leaf(self.pool(), &index.tree, start).await?;
+            for (entry, _) in entries {
+                report.entries_seen += 1;
+                if !wanted.has(&entry).await?
+                    && let Some((key, row)) = split_entry(&entry)
+                {
+                    report.take(&self.entry(index, key, row).await?);
+                }
+            }
+            from = next;
+            tokio::task::yield_now().await;
+        }
+        Ok(())
+    }
+}
+
+/// The sorted entries that the table's rows require. If the local disk fails, the list is treated as empty, so every entry is
+/// checked individually.
+struct RequiredEntries {
+    rest: Option<Sorted<Claims>>,
+    /// The first required entry that has not been skipped yet.
+    next: Vec<u8>,
+}
+
+impl RequiredEntries {
+    fn new(sorted: Result<Sorted<Claims>, BuildError>) -> Result<RequiredEntries, TxnError> {
+        let rest = match sorted {
+            Ok(sorted) => Some(sorted),
+            Err(BuildError::Txn(error)) => return Err(error),
+            Err(BuildError::Spill(_)) => None,
+        };
+        Ok(RequiredEntries { rest, next: Vec::new() })
+    }
+
+    /// Whether `entry` is required. Successive calls must pass ascending entries.
+    async fn has(&mut self, entry: &[u8]) -> Result<bool, TxnError> {
+        while self.next.as_slice() < entry {
+            let Some(rest) = &mut self.rest else { return Ok(false) };
+            match rest.next().await {
+                Ok(Some((next, _))) => self.next = next,
+                Ok(None) | Err(_) => self.rest = None,
+            }
+        }
+        Ok(self.next == entry)
+    }
+}

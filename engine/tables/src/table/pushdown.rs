@@ -1,0 +1,148 @@
+//! Pushdown for scans of tables that are too large for the cache: storage nodes remove unneeded columns and rows
+//! ([`sextant_redo::excerpt`]). The scan requests filtered pages for the uncached leaves ahead of it. A filtered page is usable
+//! only if the snapshot sees all its writers as committed. Otherwise the leaf is read whole, and older versions are found in the
+//! usual way.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+use std::sync::Arc;
+
+use sextant_pages::btree::Leaves;
+use sextant_pages::buffer::PendingFilteredPages;
+use sextant_redo::PAGE_SIZE;
+use sextant_redo::excerpt::{FilteredPage, ROWS_END, Selection, row_from};
+
+use super::prefetch::REQUEST;
+use super::{Table, row_key};
+use crate::txn::{Outcome, Snapshot, TxId, TxnError};
+
+/// The number of requests in flight, chosen to keep the six nodes of a protection group busy.
+const REQUESTS: usize = 8;
+/// A scan's initial pushdown credit. A leaf that filtering shrinks by at least half earns one point, and any other costs two.
+/// Credit is capped at eight times this value; at zero, the scan returns to whole pages.
+const CREDIT: usize = 2 * REQUEST;
+
+/// A request for the filtered pages of consecutive leaves.
+struct Stretch {
+    ids: Range<u64>,
+    /// The estimated number of leaves in the table.
+    in_all: usize,
+    excerpts: PendingFilteredPages,
+}
+
+/// The state of a scan that reads pages filtered by storage.
+pub(super) struct PushdownScan {
+    pub(super) selection: Arc<Selection>,
+    /// The row ids whose leaves have not been requested yet.
+    unasked: Range<u64>,
+    coming: VecDeque<Stretch>,
+    /// The received filtered pages that the snapshot can use, in row id order.
+    here: VecDeque<FilteredPage>,
+    credit: usize,
+    /// Whether to request every leaf from storage, even if that saves nothing.
+    pub(super) is_forced: bool,
+}
+
+impl PushdownScan {
+    /// Starts pushdown for a range of row ids.
+    pub(super) fn new(selection: Arc<Selection>, ids: Range<u64>, is_forced: bool) -> PushdownScan {
+        let unasked = ids.start..ids.end.min(ROWS_END);
+        PushdownScan {
+            selection,
+            unasked,
+            coming: VecDeque::new(),
+            here: VecDeque::new(),
+            credit: CREDIT,
+            is_forced,
+        }
+    }
+
+    /// Whether pushdown should stop, because it saved little or nothing on most recent leaves.
+    pub(super) fn is_ineffective(&self) -> bool {
+        self.credit == 0 && !self.is_forced
+    }
+
+    /// Returns the filtered page of the leaf that contains row `id`, or `None` if the leaf must be read through the cache.
+    /// Successive calls must pass ascending ids.
+    pub(super) async fn excerpt_at(
+        &mut self,
+        table: &Table,
+        snapshot: &Snapshot,
+        id: u64,
+    ) -> Result<Option<FilteredPage>, TxnError> {
+        self.ask(table).await?;
+        while let Some(stretch) = self.coming.pop_front_if(|stretch| stretch.ids.start <= id) {
+            self.receive(table, snapshot, stretch).await?;
+            self.ask(table).await?;
+        }
+        while self.here.pop_front_if(|excerpt| excerpt.ids.end <= id).is_some() {}
+        Ok(self.here.pop_front_if(|excerpt| excerpt.ids.start <= id))
+    }
+
+    async fn ask(&mut self, table: &Table) -> Result<(), TxnError> {
+        let pool = &table.system.shared_pool();
+        while self.coming.len() < REQUESTS && !self.unasked.is_empty() {
+            let (from, end) = (row_key(self.unasked.start), row_key(self.unasked.end));
+            let Leaves { pages, in_all, behind } =
+                pool.run(|| table.tree.leaves_from(pool, (&from, Some(&end)), REQUEST)).await?;
+            let next = behind.map(|key| row_from(&key)).filter(|next| *next > self.unasked.start);
+            let ids = self.unasked.start..next.unwrap_or(ROWS_END);
+            self.unasked.start = ids.end;
+            let excerpts = match (self.is_forced, pages.is_empty()) {
+                (false, _) => pool.order_excerpts(&pages, in_all, &self.selection),
+                (true, false) => pool.order_all_excerpts(&pages, &self.selection),
+                // The root of a small table is its only leaf.
+                (true, true) => pool.order_all_excerpts(&[table.tree.root], &self.selection),
+            };
+            self.coming.push_back(Stretch { ids, in_all, excerpts });
+        }
+        Ok(())
+    }
+
+    async fn receive(
+        &mut self,
+        table: &Table,
+        snapshot: &Snapshot,
+        stretch: Stretch,
+    ) -> Result<(), TxnError> {
+        let (pool, mut whole) = (&table.system.shared_pool(), Vec::new());
+        for (page, excerpt) in stretch.excerpts.arrive(pool).await {
+            // The leaf may have been removed since its parent was read, and its page reused.
+            let is_ours = |excerpt: &FilteredPage| {
+                excerpt.root == table.tree.root && excerpt.ids.start < stretch.ids.end
+            };
+            match excerpt.filter(is_ours) {
+                Some(excerpt) if sees_writers(table, snapshot, &excerpt).await? => {
+                    self.count(excerpt.size() <= PAGE_SIZE / 2);
+                    self.here.push_back(excerpt);
+                }
+                _ => {
+                    self.count(false);
+                    whole.push(page);
+                }
+            }
+        }
+        pool.read_ahead(&whole, stretch.in_all);
+        Ok(())
+    }
+
+    fn count(&mut self, spares_half: bool) {
+        self.credit =
+            if spares_half { (self.credit + 1).min(8 * CREDIT) } else { self.credit.saturating_sub(2) };
+    }
+}
+
+/// Whether every transaction that wrote a newest row version in the leaf had committed when the snapshot was taken.
+async fn sees_writers(table: &Table, snapshot: &Snapshot, excerpt: &FilteredPage) -> Result<bool, TxnError> {
+    let system = &table.system;
+    for writer in excerpt.writers().map(TxId) {
+        let outcome = match system.cached_outcome(writer) {
+            Some(outcome) => outcome,
+            None => system.pool().run(|| system.outcome(writer)).await?,
+        };
+        if !matches!(outcome, Outcome::Committed(lsn) if lsn <= snapshot.lsn) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}

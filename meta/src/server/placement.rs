@@ -1,0 +1,62 @@
+//! The leader's choice of storage nodes for new segments.
+
+use std::collections::BTreeSet;
+
+use sextant_redo::{NodeId, PgId, VolumeId};
+
+use super::Member;
+use crate::room;
+use crate::room::{DiskUsage, PlacementCandidate};
+use crate::state::Command;
+
+impl Member {
+    /// Records the disk usage that a storage node reported.
+    pub(super) fn record_disk_usage(&self, node: NodeId, room: DiskUsage) {
+        self.presence().record_disk_usage(node, room);
+    }
+
+    /// Returns all nodes ranked for placement, best first within each zone.
+    pub(super) fn ranked_nodes(&self) -> Vec<PlacementCandidate> {
+        let (alive, rooms) = (self.alive(), self.presence().disk_usage());
+        self.store.read(|state| room::rank_nodes(state, &alive, &rooms))
+    }
+
+    /// Returns the live nodes on which to place a new protection group of `volume`.
+    pub(super) fn best_nodes(&self, volume: VolumeId) -> BTreeSet<NodeId> {
+        let places = self.ranked_nodes();
+        self.store.read(|state| room::best_nodes_for_group(&places, |node| state.may_hold(volume, node)))
+    }
+
+    /// Returns the live nodes on which to place a new volume; only encrypting nodes if `encrypted` is set.
+    pub(super) fn best_nodes_for_new(&self, encrypted: bool) -> BTreeSet<NodeId> {
+        let places = self.ranked_nodes();
+        self.store.read(|state| {
+            room::best_nodes_for_group(&places, |node| !encrypted || state.encryption.nodes.contains(&node))
+        })
+    }
+
+    /// Like `best_nodes_for_new`, but for a branch, which may be created while a zone is down.
+    pub(super) fn best_nodes_for_branch(&self, encrypted: bool) -> BTreeSet<NodeId> {
+        let places = self.ranked_nodes();
+        self.store.read(|state| {
+            room::best_for_branch(&places, |node| !encrypted || state.encryption.nodes.contains(&node))
+        })
+    }
+
+    /// Returns the live nodes from which the replacement for `old` is chosen.
+    pub(super) fn best_successor(&self, at: (VolumeId, PgId), old: NodeId) -> BTreeSet<NodeId> {
+        let places = self.ranked_nodes();
+        self.store.read(|state| room::best_successor(state, &places, at, old))
+    }
+
+    /// Narrows the candidates of an automatic `BeginReplacement` to the best node. Other commands are returned unchanged.
+    pub(super) fn with_best_successor(&self, step: Command) -> Command {
+        match step {
+            Command::BeginReplacement { volume, pg, membership, old, automatic, .. } => {
+                let alive = self.best_successor((volume, pg), old);
+                Command::BeginReplacement { volume, pg, membership, old, automatic, alive }
+            }
+            step => step,
+        }
+    }
+}

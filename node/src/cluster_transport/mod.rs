@@ -1,0 +1,308 @@
+//! Connections between the processes of a cluster, either plain or with mutual TLS.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | this one | [`start`] enables TLS; [`connect`] and [`accept`] open connections |
+//! | `keys` | loads the certificate, key and CAs from a folder |
+//! | `stream` | one type for both kinds of connection |
+//! | `secured` | non-blocking TLS reads and writes |
+//!
+//! A process belongs to one cluster, so the configuration is process-wide. Invariants: without [`start`], a connection is a plain
+//! socket. With [`Mode::Require`], no application data is exchanged until the peer has presented a cluster certificate. A
+//! handshake times out after [`HANDSHAKE`].
+//!
+//! A certificate proves only cluster membership. It is issued for the name [`NAME`] instead of a host, because processes change
+//! addresses, and a process's permissions do not depend on its role.
+
+mod keys;
+mod secured;
+mod stream;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
+use std::time::{Duration, Instant, SystemTime};
+
+use keys::Keys;
+pub use keys::{AUTHORITY, CERTIFICATE, KEY, NAME};
+use serde::Deserialize;
+pub use stream::{ReadHalf, Stream, WriteHalf};
+use tokio::net::{TcpStream, ToSocketAddrs};
+use tokio::time::timeout;
+use tokio_rustls::TlsAcceptor;
+
+use crate::net::NetError;
+use crate::pem::TlsError;
+use crate::{names, pem};
+
+/// The timeout for a complete TLS handshake.
+pub const HANDSHAKE: Duration = Duration::from_secs(10);
+/// The interval between checks for changed certificate files.
+const LOOK: Duration = Duration::from_secs(2);
+/// How long to use plain connections to a peer that did not support TLS, before trying TLS again.
+const PLAIN_FOR: Duration = Duration::from_secs(5);
+/// The first byte of a TLS connection. Neither our frames nor HTTP begin with it.
+const HANDSHAKE_RECORD: u8 = 0x16;
+
+static INSIDE: OnceLock<Arc<ClusterTls>> = OnceLock::new();
+
+/// The policy for peers without a cluster certificate.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
+#[serde(try_from = "String")]
+pub enum Mode {
+    /// Only peers with a cluster certificate are allowed.
+    #[default]
+    Require,
+    /// Plain connections are allowed too, while a running cluster migrates to TLS.
+    Accept,
+}
+
+impl Mode {
+    /// Returns the mode's name in the configuration.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Mode::Require => "require",
+            Mode::Accept => "accept",
+        }
+    }
+}
+
+impl FromStr for Mode {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Mode, String> {
+        let found = [Mode::Require, Mode::Accept].into_iter().find(|mode| mode.name() == text);
+        found.ok_or_else(|| format!("\"{text}\" is neither \"require\" nor \"accept\""))
+    }
+}
+
+impl TryFrom<String> for Mode {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Mode, String> {
+        text.parse()
+    }
+}
+
+/// Enables cluster TLS with the certificates in `dir`, and reloads them when they change. Only the first call has an effect.
+///
+/// # Errors
+/// A file is missing or invalid. The message names it.
+pub fn start(dir: &Path, mode: Mode) -> Result<(), TlsError> {
+    if INSIDE.get().is_some() {
+        return Ok(());
+    }
+    let inside = Arc::new(ClusterTls::load(dir, mode)?);
+    if INSIDE.set(Arc::clone(&inside)).is_ok() {
+        // Use a dedicated thread, because roles have different kinds of runtime and a hung file system must not stall any of them.
+        let watch = move || {
+            let mut seen = inside.stamps();
+            loop {
+                std::thread::sleep(LOOK);
+                seen = inside.look(seen);
+            }
+        };
+        let thread = std::thread::Builder::new().name("certificates".to_owned()).spawn(watch);
+        thread.map_err(|source| TlsError::Read { path: dir.to_owned(), source })?;
+    }
+    Ok(())
+}
+
+/// Registers the certificate expiry metric, so that it is exported even without a certificate.
+pub(crate) fn register_metric() {
+    // The result is `None` only if the metric's name is already taken.
+    let _ = keys::gauge();
+}
+
+/// Validates the certificate files in `dir` and returns the certificate's expiry time.
+///
+/// # Errors
+/// Those of [`start`].
+pub fn check(dir: &Path) -> Result<Option<SystemTime>, TlsError> {
+    Keys::load(dir).map(|keys| keys.ends())
+}
+
+/// Whether connections without a certificate of the cluster are refused.
+#[must_use]
+pub fn is_required() -> bool {
+    INSIDE.get().is_some_and(|inside| inside.mode == Mode::Require)
+}
+
+/// Whether this process has a cluster certificate.
+#[must_use]
+pub fn is_on() -> bool {
+    INSIDE.get().is_some()
+}
+
+/// Logs a warning if a cluster port accepts unauthenticated remote connections.
+pub fn warn_if_open(listen: SocketAddr) {
+    if !is_required() && !listen.ip().is_loopback() {
+        tracing::warn!(
+            "whoever reaches {listen} can read, change and delete everything. Keep it on a private network, or give all processes a \
+             certificate (tls_dir)"
+        );
+    }
+}
+
+/// Connects to another cluster process, with Nagle's algorithm disabled because every message is latency-sensitive. The caller
+/// applies the timeout.
+///
+/// # Errors
+/// The peer is unreachable or is not a cluster member.
+pub async fn connect(addr: impl ToSocketAddrs) -> io::Result<Stream> {
+    let stream = open(addr).await?;
+    match INSIDE.get() {
+        None => Ok(Stream::Plain(stream)),
+        Some(inside) => inside.secure(stream).await,
+    }
+}
+
+/// Like [`connect`], but with the timeout `time`.
+///
+/// # Errors
+/// Those of [`connect`], or a timeout.
+pub async fn connect_within(addr: SocketAddr, time: Duration) -> Result<Stream, NetError> {
+    let connected = timeout(time, async { connect(names::now(addr).await?).await }).await;
+    Ok(connected.map_err(|_| NetError::TimedOut { after: time })??)
+}
+
+/// Authenticates an incoming connection.
+///
+/// # Errors
+/// [`NetError::Stranger`] if the peer is not a cluster member.
+pub async fn accept(stream: TcpStream) -> Result<Stream, NetError> {
+    match INSIDE.get() {
+        None => Ok(Stream::Plain(stream)),
+        Some(inside) => inside.accept(stream, &inside.keys().members, inside.mode == Mode::Accept).await,
+    }
+}
+
+/// Like [`accept`], but also admits clients without a certificate. [`Stream::is_certified`] distinguishes them.
+pub(crate) async fn accept_public(stream: TcpStream) -> Result<Stream, NetError> {
+    match INSIDE.get() {
+        None => Ok(Stream::Plain(stream)),
+        Some(inside) => inside.accept(stream, &inside.keys().anybody, true).await,
+    }
+}
+
+async fn open(addr: impl ToSocketAddrs) -> io::Result<TcpStream> {
+    let stream = TcpStream::connect(addr).await?;
+    stream.set_nodelay(true)?;
+    Ok(stream)
+}
+
+/// The process-wide cluster TLS state.
+struct ClusterTls {
+    dir: PathBuf,
+    mode: Mode,
+    keys: RwLock<Arc<Keys>>,
+    /// The peers that did not support TLS, and when that was detected.
+    plain: Mutex<BTreeMap<SocketAddr, Instant>>,
+}
+
+impl ClusterTls {
+    fn load(dir: &Path, mode: Mode) -> Result<ClusterTls, TlsError> {
+        let keys = Keys::load(dir)?;
+        keys.show_end();
+        Ok(ClusterTls {
+            dir: dir.to_owned(),
+            mode,
+            keys: RwLock::new(Arc::new(keys)),
+            plain: Mutex::default(),
+        })
+    }
+
+    fn keys(&self) -> Arc<Keys> {
+        Arc::clone(&self.keys.read().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    fn stamps(&self) -> Vec<pem::Stamp> {
+        let files = keys::FILES.map(|name| self.dir.join(name));
+        pem::stamps(files.iter().map(PathBuf::as_path))
+    }
+
+    /// Reloads the files if their metadata differs from `seen`, and returns the current metadata. Invalid files are not applied.
+    fn look(&self, seen: Vec<pem::Stamp>) -> Vec<pem::Stamp> {
+        let now = self.stamps();
+        if now == seen {
+            return seen;
+        }
+        match Keys::load(&self.dir) {
+            Ok(keys) => {
+                tracing::info!(dir = %self.dir.display(), "cluster certificate reloaded; it applies to new connections");
+                keys.show_end();
+                *self.keys.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(keys);
+            }
+            Err(error) => {
+                tracing::error!("could not reload the cluster certificate; keeping the previous one: {error}")
+            }
+        }
+        now
+    }
+
+    async fn secure(&self, stream: TcpStream) -> io::Result<Stream> {
+        let peer = stream.peer_addr()?;
+        if self.mode == Mode::Accept && self.is_plain(peer) {
+            return Ok(Stream::Plain(stream));
+        }
+        let keys = self.keys();
+        match keys.connector.connect(keys.name.clone(), stream).await {
+            Ok(stream) => {
+                let (socket, session) = stream.into_inner();
+                Ok(Stream::secured(socket, session.into()))
+            }
+            Err(error) if self.mode == Mode::Accept => {
+                tracing::debug!(%peer, %error, "the peer does not support TLS yet; using a plain connection");
+                self.note_plain(peer);
+                Ok(Stream::Plain(open(peer).await?))
+            }
+            Err(error) => Err(io::Error::new(error.kind(), format!("no TLS with {peer}: {error}"))),
+        }
+    }
+
+    fn note_plain(&self, peer: SocketAddr) {
+        let mut plain = self.plain.lock().unwrap_or_else(PoisonError::into_inner);
+        plain.retain(|_, seen| seen.elapsed() < PLAIN_FOR);
+        plain.insert(peer, Instant::now());
+    }
+
+    fn is_plain(&self, peer: SocketAddr) -> bool {
+        let plain = self.plain.lock().unwrap_or_else(PoisonError::into_inner);
+        plain.get(&peer).is_some_and(|seen| seen.elapsed() < PLAIN_FOR)
+    }
+
+    async fn accept(
+        &self,
+        stream: TcpStream,
+        acceptor: &TlsAcceptor,
+        takes_plain: bool,
+    ) -> Result<Stream, NetError> {
+        let stranger = |why: String| NetError::Stranger { why };
+        let learn = async {
+            let mut first = [0];
+            if stream.peek(&mut first).await? == 0 {
+                return Err(NetError::Closed);
+            }
+            if first != [HANDSHAKE_RECORD] {
+                return match takes_plain {
+                    true => Ok(Stream::Plain(stream)),
+                    false => Err(stranger("it does not speak TLS".to_owned())),
+                };
+            }
+            let stream = acceptor.accept(stream).await.map_err(|error| stranger(error.to_string()))?;
+            let (socket, session) = stream.into_inner();
+            Ok(Stream::secured(socket, session.into()))
+        };
+        match timeout(HANDSHAKE, learn).await {
+            Ok(learned) => learned,
+            Err(_) => Err(stranger(format!("it did not finish its handshake within {HANDSHAKE:?}"))),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,428 @@
+//! Pure scheduling logic for archiving: whether this segment is its group's keeper (the copy that archives), when it writes a run,
+//! and when it takes over from another keeper.
+//!
+//! The newest list in the archive names the keeper. Any full segment may publish the next list and so become the keeper, and the
+//! archive ensures that only one succeeds ([`sextant_history::list::publish`]). An unnecessary takeover therefore costs one list
+//! and never loses log.
+//!
+//! Invariants:
+//! - A segment archives only if it published the newest list, or read that the list names it.
+//! - A segment takes over when the keeper is down or has left the group. It takes over from a running keeper only if the archived
+//!   LSN has stalled despite pending log while the archive was reachable. During an archive outage no keeper could advance it.
+//! - Log that no segment retains leaves a gap. A segment whose log does not reach back to the archived LSN therefore lets the
+//!   others take over first.
+
+#![deny(clippy::disallowed_methods, clippy::disallowed_types)]
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use sextant_redo::{Lsn, NodeId, PageId};
+
+/// A run is written once this many bytes of log have accumulated.
+pub(crate) const RUN_BYTES: u64 = 32 << 20;
+/// A run is written at the latest when its oldest log is this old. The rest of the promised minute is for writing it, or for
+/// another segment to take over.
+pub(crate) const RUN_TIME: Duration = Duration::from_secs(45);
+/// How long the archived LSN must stall before another segment takes over from a running keeper.
+pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
+/// The takeover timeout while a client waits for a small backlog, which a working keeper would archive immediately.
+const AWAITED: Duration = Duration::from_secs(10);
+/// A backlog below this size counts as small.
+pub(crate) const SMALL_BACKLOG_BYTES: u64 = 256 << 10;
+/// The granularity of log arrival times.
+const ARRIVAL_STEP: Duration = Duration::from_secs(5);
+/// The maximum number of arrival times to remember.
+const ARRIVALS_MAX: usize = 64;
+/// The interval for rereading the list while much log is retained only because its archive status is unknown.
+const PRESSED: Duration = Duration::from_secs(10);
+/// A list that was read within this time is assumed to be the newest.
+const FRESH: Duration = Duration::from_secs(15);
+/// The maximum backoff after failures.
+const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The maximum backoff after failures while a client waits for the archive.
+const PAUSE_AWAITED: Duration = Duration::from_secs(1);
+
+/// A summary of a group's newest archive list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct ListSummary {
+    /// The list's number.
+    pub(crate) number: u64,
+    /// The node that published the list, and so archives the group.
+    pub(crate) keeper: NodeId,
+    /// The LSN of the last archived record.
+    pub(crate) archived: Lsn,
+    /// The page at which the next run continues the sweep over all pages. `None` while no sweep is due.
+    pub(crate) sweeps_from: Option<PageId>,
+    /// Whether nothing can be restored until a sweep completes. If so, runs are written without waiting for log.
+    pub(crate) needs_sweep: bool,
+}
+
+/// A segment's view of the log that may not be archived yet.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Backlog {
+    /// Every live record above this LSN is in the local log.
+    pub(crate) log_start: Lsn,
+    /// Bytes of log above the archived LSN that can no longer be voided. Counting stops at [`RUN_BYTES`] on the keeper and at
+    /// [`SMALL_BACKLOG_BYTES`] on other segments.
+    pub(crate) bytes: u64,
+    /// The LSN up to which log may be archived.
+    pub(crate) end: Lsn,
+    /// Whether the known keeper is down or has left the group.
+    pub(crate) is_keeper_gone: bool,
+    /// Whether this node retains much log only for the archive.
+    pub(crate) holds_much_log: bool,
+    /// Whether a client is waiting for the backlog to be archived.
+    pub(crate) is_wanted: bool,
+}
+
+/// The next archiving step for a segment.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ArchiveStep {
+    /// Do nothing for now.
+    Idle,
+    /// Read the newest list.
+    ReadList,
+    /// Become the keeper by publishing the next list.
+    Claim {
+        /// The LSN after which the next run starts. If it is above the archived LSN, the archive gets a gap.
+        from: Lsn,
+    },
+    /// Archive the backlog as a run.
+    Run,
+}
+
+/// The archiving schedule of one segment. Times are by the host's clock.
+#[derive(Debug, Clone)]
+pub(crate) struct ArchiveSchedule {
+    me: NodeId,
+    /// The newest list as last read or published, or `None` if there was none.
+    known: Option<ListSummary>,
+    /// Whether `known` can be trusted: no failure or lost race has occurred since it was read.
+    is_sure: bool,
+    asked_at: Duration,
+    /// Since when the archived LSN has stalled with log above it.
+    behind_since: Option<Duration>,
+    /// Since when a client has been waiting for the backlog.
+    awaited_since: Option<Duration>,
+    /// The arrival time and end LSN of log that is not known to be archived, oldest first.
+    arrivals: VecDeque<(Duration, Lsn)>,
+    failures: u32,
+    failed_at: Duration,
+    /// The segment's log start and end when it was last fully archived with nothing else due.
+    settled: Option<(Lsn, Lsn)>,
+}
+
+impl ArchiveSchedule {
+    /// Creates the schedule for node `me`, which has not read any list yet.
+    pub(crate) fn new(me: NodeId) -> ArchiveSchedule {
+        let (known, behind_since, awaited_since, arrivals) = (None, None, None, VecDeque::new());
+        let (asked_at, failed_at) = (Duration::ZERO, Duration::ZERO);
+        ArchiveSchedule {
+            me,
+            known,
+            is_sure: false,
+            asked_at,
+            behind_since,
+            awaited_since,
+            arrivals,
+            failures: 0,
+            failed_at,
+            settled: None,
+        }
+    }
+
+    /// True from a failure until the next step that succeeds.
+    pub(crate) fn is_failing(&self) -> bool {
+        self.failures > 0
+    }
+
+    /// The newest list, as far as it is known.
+    pub(crate) fn known(&self) -> Option<ListSummary> {
+        self.known
+    }
+
+    /// Whether this node published the newest known list.
+    pub(crate) fn is_keeper(&self) -> bool {
+        self.known.is_some_and(|known| known.keeper == self.me)
+    }
+
+    /// Returns the arrival time of the oldest log that is not known to be archived.
+    pub(crate) fn unarchived_since(&self) -> Option<Duration> {
+        self.arrivals.front().map(|(at, _)| *at)
+    }
+
+    /// Returns the age of the oldest log that is not known to be archived.
+    pub(crate) fn lag(&self, now: Duration) -> Duration {
+        elapsed(self.unarchived_since(), now)
+    }
+
+    fn note_backlog(&mut self, now: Duration, copy: &Backlog) {
+        if copy.bytes == 0 {
+            (self.behind_since, self.awaited_since) = (None, None);
+            return self.arrivals.clear();
+        }
+        self.behind_since.get_or_insert(now);
+        self.awaited_since = copy.is_wanted.then(|| self.awaited_since.unwrap_or(now));
+        let is_full = self.arrivals.len() >= ARRIVALS_MAX;
+        match self.arrivals.back_mut() {
+            Some((at, end)) if is_full || now < *at + ARRIVAL_STEP || *end >= copy.end => *end = copy.end,
+            _ => self.arrivals.push_back((now, copy.end)),
+        }
+    }
+
+    /// Decides the next archiving step.
+    pub(crate) fn next(&mut self, now: Duration, copy: &Backlog) -> ArchiveStep {
+        let next = self.decide(now, copy);
+        let is_done =
+            copy.bytes == 0 && self.failures == 0 && self.known.is_none_or(|known| !known.needs_sweep);
+        self.settled = (next == ArchiveStep::Idle && is_done).then_some((copy.log_start, copy.end));
+        next
+    }
+
+    /// Whether [`ArchiveSchedule::next`] would return `Idle` at any time, for a segment with this log start and end.
+    pub(crate) fn is_settled(&self, log_start: Lsn, end: Lsn) -> bool {
+        self.settled == Some((log_start, end))
+    }
+
+    fn decide(&mut self, now: Duration, copy: &Backlog) -> ArchiveStep {
+        self.note_backlog(now, copy);
+        let longest = if copy.is_wanted { PAUSE_AWAITED } else { PAUSE_MAX };
+        if self.failures > 0
+            && now < self.failed_at + Duration::from_secs(1 << (self.failures - 1).min(6)).min(longest)
+        {
+            return ArchiveStep::Idle;
+        }
+        if !self.is_sure {
+            return ArchiveStep::ReadList;
+        }
+        let Some(known) = self.known else {
+            let is_empty = copy.bytes == 0 && copy.log_start == Lsn::ZERO;
+            return if is_empty { ArchiveStep::Idle } else { ArchiveStep::Claim { from: copy.log_start } };
+        };
+        let reaches_back = copy.log_start <= known.archived;
+        if known.keeper == self.me && reaches_back {
+            let is_awaited = copy.is_wanted && copy.bytes > 0;
+            let ends =
+                copy.bytes >= RUN_BYTES || self.lag(now) >= RUN_TIME || known.needs_sweep || is_awaited;
+            return if ends { ArchiveStep::Run } else { ArchiveStep::Idle };
+        }
+        let is_awaited = copy.bytes < SMALL_BACKLOG_BYTES && elapsed(self.awaited_since, now) >= AWAITED;
+        // A claim fails if the known list is outdated, so there is no need to reread the list first.
+        if reaches_back && (copy.bytes > 0 || known.needs_sweep) && (copy.is_keeper_gone || is_awaited) {
+            return ArchiveStep::Claim { from: known.archived };
+        }
+        let (lag, since_asked) = (elapsed(self.behind_since, now), now.saturating_sub(self.asked_at));
+        let stands_still = if reaches_back { STALL_TIMEOUT } else { 2 * STALL_TIMEOUT };
+        if lag >= stands_still && since_asked < FRESH {
+            return ArchiveStep::Claim { from: known.archived.max(copy.log_start) };
+        }
+        let ask_again = if copy.holds_much_log { PRESSED } else { STALL_TIMEOUT };
+        if lag >= ask_again && since_asked >= ask_again { ArchiveStep::ReadList } else { ArchiveStep::Idle }
+    }
+
+    /// Records the newest list, which was just read or published.
+    pub(crate) fn on_newest(&mut self, now: Duration, newest: Option<ListSummary>) {
+        let archived = |known: Option<ListSummary>| known.map(|known| known.archived);
+        // Restart the stall timer after progress, and after failures: no keeper can advance while the archive is unreachable.
+        if archived(newest) != archived(self.known) || self.failures > 0 {
+            self.behind_since = None;
+        }
+        if newest.map(|list| list.number) != self.known.map(|list| list.number) || self.failures > 0 {
+            self.awaited_since = None;
+        }
+        self.arrivals.retain(|(_, end)| Some(*end) > archived(newest));
+        (self.known, self.is_sure, self.asked_at, self.failures) = (newest, true, now, 0);
+        self.settled = None;
+    }
+
+    /// Records that another node published the next list first.
+    pub(crate) fn on_lost_race(&mut self) {
+        (self.is_sure, self.settled) = (false, None);
+    }
+
+    /// Records that a step failed with an unknown outcome.
+    pub(crate) fn on_failure(&mut self, now: Duration) {
+        (self.is_sure, self.settled) = (false, None);
+        self.failed_at = now;
+        self.failures += 1;
+    }
+}
+
+fn elapsed(since: Option<Duration>, now: Duration) -> Duration {
+    since.map_or(Duration::ZERO, |since| now.saturating_sub(since))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ME: NodeId = NodeId(1);
+    const OTHER: NodeId = NodeId(2);
+
+    fn at(seconds: u64) -> Duration {
+        Duration::from_secs(seconds)
+    }
+
+    fn list(keeper: NodeId, archived: u64) -> Option<ListSummary> {
+        let (sweeps_from, needs_sweep) = (None, false);
+        Some(ListSummary { number: 1, keeper, archived: Lsn(archived), sweeps_from, needs_sweep })
+    }
+
+    /// Returns a backlog with log from `log_start`, of which `bytes` are not archived.
+    fn copy(log_start: u64, bytes: u64) -> Backlog {
+        Backlog { log_start: Lsn(log_start), bytes, end: Lsn(90), ..Backlog::default() }
+    }
+
+    /// Returns a schedule that read this list at second 0.
+    fn duty(newest: Option<ListSummary>) -> ArchiveSchedule {
+        let mut duty = ArchiveSchedule::new(ME);
+        assert_eq!(duty.next(at(0), &copy(0, 0)), ArchiveStep::ReadList);
+        duty.on_newest(at(0), newest);
+        duty
+    }
+
+    /// Polls once per second starting at `from`, and returns the first step other than `Idle`, with its time.
+    fn first_step(duty: &mut ArchiveSchedule, from: u64, copy: &Backlog) -> (u64, ArchiveStep) {
+        let step = |second| (second, duty.next(at(second), copy));
+        (from..from + 10_000)
+            .map(step)
+            .find(|(_, next)| *next != ArchiveStep::Idle)
+            .expect("it does something")
+    }
+
+    #[test]
+    fn where_there_is_no_list_whoever_has_log_makes_the_first() {
+        let mut duty = duty(None);
+        assert_eq!(duty.next(at(1), &copy(0, 0)), ArchiveStep::Idle, "an empty group has no history");
+        assert_eq!(duty.next(at(2), &copy(0, 1)), ArchiveStep::Claim { from: Lsn(0) });
+        // The volume predates archiving and is idle.
+        assert_eq!(duty.next(at(3), &copy(70, 0)), ArchiveStep::Claim { from: Lsn(70) });
+        duty.on_lost_race();
+        assert_eq!(duty.next(at(3), &copy(70, 0)), ArchiveStep::ReadList);
+    }
+
+    #[test]
+    fn a_copy_is_settled_only_while_the_archive_lacks_nothing() {
+        let mut keeper = duty(list(ME, 90));
+        assert_eq!(keeper.next(at(1), &copy(40, 0)), ArchiveStep::Idle);
+        assert!(keeper.is_settled(Lsn(40), Lsn(90)) && !keeper.is_settled(Lsn(40), Lsn(91)));
+        assert_eq!(keeper.next(at(2), &copy(40, 1)), ArchiveStep::Idle);
+        assert!(!keeper.is_settled(Lsn(40), Lsn(90)), "a run is due later");
+        keeper.next(at(3), &copy(40, 0));
+        keeper.on_failure(at(4));
+        assert!(!keeper.is_settled(Lsn(40), Lsn(90)));
+    }
+
+    #[test]
+    fn a_run_ends_by_size_or_time_or_at_once_for_the_first_sweep() {
+        let mut keeper = duty(list(ME, 50));
+        assert_eq!(first_step(&mut keeper, 5, &copy(40, 9)), (50, ArchiveStep::Run));
+        keeper.on_newest(at(66), list(ME, 90));
+        assert_eq!(keeper.next(at(67), &copy(40, RUN_BYTES - 1)), ArchiveStep::Idle);
+        assert_eq!(keeper.next(at(68), &copy(40, RUN_BYTES)), ArchiveStep::Run);
+        keeper.on_newest(at(69), list(ME, 110));
+        assert_eq!(
+            keeper.next(at(70), &Backlog { is_wanted: true, ..copy(40, 0) }),
+            ArchiveStep::Idle,
+            "there is nothing"
+        );
+        assert_eq!(keeper.next(at(70), &Backlog { is_wanted: true, ..copy(40, 1) }), ArchiveStep::Run);
+        keeper.on_newest(at(70), list(ME, 120).map(|known| ListSummary { needs_sweep: true, ..known }));
+        assert_eq!(keeper.next(at(70), &copy(40, 0)), ArchiveStep::Run);
+    }
+
+    #[test]
+    fn another_copy_takes_over_when_the_archived_point_stands_still() {
+        let (mut follower, log) = (duty(list(OTHER, 50)), copy(40, 1));
+        // An hour without new log does not count as a stall.
+        assert_eq!(follower.next(at(3600), &copy(40, 0)), ArchiveStep::Idle);
+        assert_eq!(first_step(&mut follower, 3601, &log), (3781, ArchiveStep::ReadList));
+        follower.on_newest(at(3781), list(OTHER, 60));
+        assert_eq!(first_step(&mut follower, 3782, &log), (3962, ArchiveStep::ReadList), "the keeper lives");
+        follower.on_newest(at(3962), list(OTHER, 60));
+        assert_eq!(follower.next(at(3963), &log), ArchiveStep::Claim { from: Lsn(60) });
+        follower.on_newest(at(3963), list(ME, 60));
+        assert_eq!(follower.next(at(3964), &log), ArchiveStep::Run, "there is much to catch up with");
+    }
+
+    #[test]
+    fn another_copy_takes_over_from_a_dead_keeper_within_the_minute() {
+        let (mut follower, log) = (duty(list(OTHER, 50)), copy(40, 1));
+        assert_eq!(follower.next(at(1), &log), ArchiveStep::Idle);
+        let gone = Backlog { is_keeper_gone: true, ..log };
+        assert_eq!(
+            follower.next(at(40), &Backlog { log_start: Lsn(70), ..gone }),
+            ArchiveStep::Idle,
+            "that would leave a gap"
+        );
+        assert_eq!(follower.next(at(40), &gone), ArchiveStep::Claim { from: Lsn(50) });
+        follower.on_newest(at(40), list(ME, 50));
+        assert_eq!(
+            first_step(&mut follower, 40, &log),
+            (46, ArchiveStep::Run),
+            "the log is as old as it was"
+        );
+    }
+
+    #[test]
+    fn a_keeper_that_lets_somebody_wait_for_little_log_is_replaced() {
+        let wanted = |bytes| Backlog { is_wanted: true, ..copy(40, bytes) };
+        assert_eq!(
+            first_step(&mut duty(list(OTHER, 50)), 1, &wanted(1)),
+            (11, ArchiveStep::Claim { from: Lsn(50) })
+        );
+        assert_eq!(
+            first_step(&mut duty(list(OTHER, 50)), 1, &wanted(SMALL_BACKLOG_BYTES)),
+            (181, ArchiveStep::ReadList)
+        );
+    }
+
+    #[test]
+    fn who_lacks_log_lets_the_others_go_first_and_leaves_a_gap() {
+        for keeper in [ME, OTHER] {
+            let (mut duty, log) = (duty(list(keeper, 50)), copy(70, 1));
+            assert_eq!(first_step(&mut duty, 1, &log), (181, ArchiveStep::ReadList));
+            duty.on_newest(at(181), list(keeper, 50));
+            assert_eq!(first_step(&mut duty, 182, &log), (361, ArchiveStep::ReadList));
+            duty.on_newest(at(361), list(keeper, 50));
+            assert_eq!(duty.next(at(362), &log), ArchiveStep::Claim { from: Lsn(70) });
+        }
+    }
+
+    #[test]
+    fn nobody_takes_over_because_the_archive_was_away() {
+        let (mut follower, log) = (duty(list(OTHER, 50)), copy(40, 1));
+        assert_eq!(first_step(&mut follower, 1, &log), (181, ArchiveStep::ReadList));
+        let (mut now, mut pauses) = (181, Vec::new());
+        for _ in 0..9 {
+            follower.on_failure(at(now));
+            let (next, step) = first_step(&mut follower, now, &log);
+            assert_eq!(step, ArchiveStep::ReadList);
+            pauses.push(next - now);
+            now = next;
+        }
+        assert_eq!(pauses, [1, 2, 4, 8, 10, 10, 10, 10, 10]);
+        follower.on_newest(at(now), list(OTHER, 50));
+        assert_eq!(first_step(&mut follower, now + 1, &log), (now + 181, ArchiveStep::ReadList));
+    }
+
+    #[test]
+    fn who_holds_much_log_asks_often_and_takes_over_no_sooner() {
+        let mut follower = duty(list(OTHER, 50));
+        let log = Backlog { holds_much_log: true, ..copy(40, 1) };
+        let (mut now, mut pauses) = (1, Vec::new());
+        let taken_over = loop {
+            match first_step(&mut follower, now, &log) {
+                (second, ArchiveStep::ReadList) => {
+                    pauses.push(second - now);
+                    follower.on_newest(at(second), list(OTHER, 50));
+                    now = second;
+                }
+                other => break other,
+            }
+        };
+        assert!(pauses.len() > 10 && pauses.iter().all(|pause| *pause <= PRESSED.as_secs()), "{pauses:?}");
+        assert_eq!(taken_over, (181, ArchiveStep::Claim { from: Lsn(50) }));
+    }
+}

@@ -1,0 +1,521 @@
+//! Builds, compresses and stores archive runs and lists. This is the part of the archiver that accesses the archive. It runs on
+//! its own thread ([`super::archive_worker`]) and does one job at a time, so a slow archive leads to longer runs but delays nothing else.
+//!
+//! Invariant: a run is started from a list that names this node as keeper and was the newest when last seen. After any failure
+//! that list is discarded, and the newest list is read again before the next run.
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::rc::Rc;
+
+use bytes::Bytes;
+use sextant_history::archive::{Archive, ArchiveError, create_uniquely_named, probe};
+use sextant_history::fold::{FoldError, fold, plan};
+use sextant_history::list;
+use sextant_history::list::{DescriptionTimestamp, DocumentError, List, Newest, Sweep, SweepProgress};
+use sextant_history::marker::Marker;
+use sextant_history::name::Group;
+use sextant_history::retention::{clean, retain};
+use sextant_history::run::{MICROS, ReadError, RunBuilder, WriteError};
+use sextant_history::survey::{REFUSED_S, refuse, withdraw_refusal};
+use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
+use sextant_meta::MetaError;
+use sextant_redo::points::Unbroken;
+use sextant_redo::wire::SegmentError;
+use sextant_redo::{
+    Batch, BatchError, ClusterId, Lsn, NodeId, Page, PageId, PgId, RecordLinks, SegmentId, Truncations,
+    VolumeId,
+};
+
+use super::archive_schedule::ListSummary;
+use super::audit::Scrubbed;
+use super::identity::Identity;
+use super::retention_policy;
+use super::retention_policy::{Described, Describer, IsEncrypted};
+
+/// A page with this many bytes of records in a run also gets an image, so that readers need not replay them.
+const BUSY_BYTES: usize = 4096;
+/// Seconds between the end of a sweep over all pages and the start of the next.
+const SWEEP_AGAIN_S: u64 = 3600;
+/// Seconds between scans for objects that no list refers to any more.
+const CLEAN_AGAIN_S: u64 = 3600;
+/// The maximum bytes of other groups' runs read in one pass along the volume's log chain. This takes a few seconds, during which
+/// the node archives nothing.
+const FOLLOWED_BYTES: u64 = 1 << 30;
+
+/// Merging (folding) this many bytes of runs takes a fraction of a second, so it is never postponed.
+const QUICK_FOLD_BYTES: u64 = 8 << 20;
+/// The number of runs that may accumulate while merging is postponed: 32 GiB of log.
+const UNFOLDED_MAX: usize = 1024;
+
+/// Why archiving failed. The affected log is retained.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum HistoryError {
+    #[error(transparent)]
+    Archive(#[from] ArchiveError),
+    #[error(transparent)]
+    Document(#[from] DocumentError),
+    #[error("cannot build an archive run from the local log: {0}")]
+    Run(#[from] WriteError),
+    #[error("a batch that was read for the archive is damaged: {0}")]
+    Batch(#[from] BatchError),
+    #[error(transparent)]
+    Fold(#[from] FoldError),
+    #[error(transparent)]
+    Read(#[from] ReadError),
+    #[error("cannot store the archive's marker in the data folder: {0}")]
+    Marker(std::io::Error),
+    #[error("cannot read data to archive: {0}")]
+    Unreadable(#[from] SegmentError),
+    #[error("log for the archive was freed before it was read")]
+    Freed,
+    #[error("a page is unreadable, so the archive cannot get its first complete set of page images")]
+    Stuck,
+    #[error("the run is based on an outdated archive list")]
+    Superseded,
+    #[error("the thread that writes to the archive has ended")]
+    Gone,
+    #[error("it is not known whether the volume is encrypted: {0}")]
+    Unsure(#[from] MetaError),
+    /// This refusal has already been logged and recorded in the archive.
+    #[error("the volume is encrypted, and this node has no key for its archive")]
+    Locked,
+}
+
+/// The log for one run: a group's consecutive batches, starting after the archived LSN.
+#[derive(Debug, Default)]
+pub(crate) struct RunLog {
+    /// The batches in order, each with the LSN of its last live record.
+    pub(crate) batches: Vec<(Bytes, Lsn)>,
+}
+
+impl RunLog {
+    /// Bytes of the batches.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.batches.iter().map(|(batch, _)| batch.len() as u64).sum()
+    }
+
+    /// Adds the records and their timestamps to a run. For protection group 0, also calls `of_first_group` with each record's
+    /// links.
+    pub(super) fn add_to(
+        &self,
+        builder: &mut RunBuilder,
+        segment: SegmentId,
+        mut of_first_group: impl FnMut(&RecordLinks),
+    ) -> Result<(), BatchError> {
+        let from = builder.from();
+        for (bytes, last) in &self.batches {
+            let batch = Batch::decode(bytes)?;
+            // A batch's void records all come after its last live record.
+            builder.batch(&batch, *last, &Truncations::default());
+            builder.sealed(&batch, *last);
+            if segment.pg == PgId(0) {
+                let links = || links_of(&batch, (from, *last));
+                if let Some(cpl) = links().find(|links| links.is_cpl) {
+                    builder.second(batch.header().second, cpl.lsn);
+                }
+                links().for_each(|links| of_first_group(&links));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The part of a sweep (a pass that archives an image of every page) that one run contains.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Swept {
+    /// The run has an image of every page in this range that was ever written.
+    pub(crate) pages: Range<PageId>,
+    /// Whether the range reaches the last page, which completes the sweep.
+    pub(crate) is_complete: bool,
+}
+
+/// A run that is being built.
+struct Draft {
+    segment: SegmentId,
+    to: Lsn,
+    builder: RunBuilder,
+    /// The highest page LSN of the sweep's images.
+    highest: Lsn,
+    /// The value of [`List::whole`] once this run is added.
+    whole: Option<Lsn>,
+}
+
+/// Opens the archive.
+pub(crate) type Opener = Box<dyn Fn() -> Result<Rc<dyn Archive>, ArchiveError>>;
+
+/// The archive thread's state: the open archive, the current lists and the run being built.
+pub(crate) struct ArchiveWriter {
+    cluster: ClusterId,
+    pub(super) node: NodeId,
+    open: Opener,
+    /// Unix time in seconds.
+    clock: Box<dyn Fn() -> u64>,
+    random: Cell<u64>,
+    archive: RefCell<Option<Rc<dyn Archive>>>,
+    /// The newest lists of the groups whose keeper this node is.
+    lists: RefCell<BTreeMap<SegmentId, Newest<List>>>,
+    draft: RefCell<Option<Draft>>,
+    /// When each group's last sweep finished, and (`cleaned`) when its folder was last cleaned.
+    swept: RefCell<BTreeMap<SegmentId, u64>>,
+    cleaned: RefCell<BTreeMap<SegmentId, u64>>,
+    describe: Option<Describer>,
+    /// Looks up whether a volume is encrypted. `None` on an unencrypted node, which holds no encrypted volumes.
+    is_encrypted: Option<IsEncrypted>,
+    /// Volumes for which archive encryption has been set up.
+    protected: RefCell<BTreeSet<VolumeId>>,
+    /// Encrypted volumes for which this node has no archive key, and when that was last reported.
+    refused: RefCell<BTreeMap<VolumeId, u64>>,
+    /// The expected archive marker. `None` in a simulator, where the archive cannot be mixed up.
+    pub(super) identity: Option<Identity>,
+    /// The verification progress of each run of each group.
+    pub(super) scrubbed: RefCell<BTreeMap<SegmentId, BTreeMap<String, Scrubbed>>>,
+}
+
+impl ArchiveWriter {
+    /// Creates the state for one node. `random` is a seed that must differ at each startup.
+    pub(crate) fn new(
+        (cluster, node): (ClusterId, NodeId),
+        open: Opener,
+        clock: Box<dyn Fn() -> u64>,
+        random: u64,
+    ) -> ArchiveWriter {
+        ArchiveWriter {
+            cluster,
+            node,
+            open,
+            clock,
+            random: Cell::new(random),
+            archive: RefCell::default(),
+            lists: RefCell::default(),
+            draft: RefCell::default(),
+            swept: RefCell::default(),
+            cleaned: RefCell::default(),
+            describe: None,
+            is_encrypted: None,
+            protected: RefCell::default(),
+            refused: RefCell::default(),
+            identity: None,
+            scrubbed: RefCell::default(),
+        }
+    }
+
+    /// Enables checking the archive's marker before each step.
+    pub(crate) fn with_identity(self, identity: Identity) -> ArchiveWriter {
+        ArchiveWriter { identity: Some(identity), ..self }
+    }
+
+    /// Unix time in seconds.
+    pub(super) fn now(&self) -> u64 {
+        (self.clock)()
+    }
+
+    /// Returns a group's newest list, if this node published it.
+    pub(super) fn own_list(&self, segment: SegmentId) -> Option<Newest<List>> {
+        self.lists.borrow().get(&segment).cloned()
+    }
+
+    /// Sets the source of volume descriptions.
+    pub(crate) fn with_describer(self, describe: Describer) -> ArchiveWriter {
+        ArchiveWriter { describe: Some(describe), ..self }
+    }
+
+    /// Sets the encryption lookup, for a node that may hold encrypted volumes.
+    pub(crate) fn with_encryption_lookup(self, is_encrypted: IsEncrypted) -> ArchiveWriter {
+        ArchiveWriter { is_encrypted: Some(is_encrypted), ..self }
+    }
+
+    /// Returns the archive after checking its marker. On first use, also opens it and probes for the guarantees that archiving
+    /// relies on. Opening is lazy because a shared folder may be mounted late.
+    pub(super) async fn archive(&self) -> Result<Rc<dyn Archive>, HistoryError> {
+        let known = self.archive.borrow().clone();
+        let is_new = known.is_none();
+        let archive = known.map_or_else(|| (self.open)(), Ok)?;
+        self.identify(&*archive).await?;
+        if is_new {
+            probe(&*archive, self.random()).await?;
+            self.archive.replace(Some(archive.clone()));
+        }
+        Ok(archive)
+    }
+
+    async fn identify(&self, archive: &dyn Archive) -> Result<(), HistoryError> {
+        let Some(identity) = &self.identity else { return Ok(()) };
+        let fresh = Marker { created: self.now(), random: self.random(), by_operator: false };
+        identity.check(archive, self.cluster, fresh).await
+    }
+
+    /// Ensures that an encrypted volume is never archived in plaintext. Call this before writing anything of the volume. A volume
+    /// may become encrypted at any time, but never becomes unencrypted.
+    pub(crate) async fn ensure_encryption(&self, volume: VolumeId) -> Result<(), HistoryError> {
+        let Some(is_encrypted) = &self.is_encrypted else { return Ok(()) };
+        let is_done = self.protected.borrow().contains(&volume);
+        if is_done || !is_encrypted(volume).await? {
+            return Ok(());
+        }
+        let (archive, of) = (self.archive().await?, (self.cluster, volume));
+        match archive.protect(of).await {
+            Ok(()) => {
+                withdraw_refusal(&*archive, of, self.node).await?;
+                self.protected.borrow_mut().insert(volume);
+                Ok(())
+            }
+            Err(error) if error.is_locked() => {
+                let said = self.refused.borrow().get(&volume).copied();
+                let now = (self.clock)();
+                if said.is_none_or(|at| now >= at + REFUSED_S) {
+                    tracing::error!(
+                        %volume, "the volume is encrypted, and nothing of it is archived by this node. {error}"
+                    );
+                    refuse(&*archive, of, self.node).await?;
+                    self.refused.borrow_mut().insert(volume, now);
+                }
+                Err(HistoryError::Locked)
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    pub(super) fn group(&self, segment: SegmentId) -> Group {
+        Group { cluster: self.cluster, segment }
+    }
+
+    /// Returns a pseudo-random number for a run's name, which must be unique but need not be unpredictable.
+    pub(super) fn random(&self) -> u64 {
+        let next = self.random.get().wrapping_mul(0x5851_f42d_4c95_7f2d).wrapping_add(0x1405_7b7e_f767_814f);
+        self.random.replace(next)
+    }
+
+    /// Summarizes a group's newest list, and caches it if this node is the keeper.
+    pub(super) fn remember_list(&self, segment: SegmentId, newest: Newest<List>) -> ListSummary {
+        let list = &newest.document;
+        let needs_sweep = list.complete_from().is_none();
+        let swept = self.swept.borrow().get(&segment).copied();
+        let is_due = needs_sweep || swept.is_none_or(|at| (self.clock)() >= at + SWEEP_AGAIN_S);
+        let sweeps_from = match &list.sweeping {
+            Some(SweepProgress { next, .. }) => Some(*next),
+            None => is_due.then_some(PageId(0)),
+        };
+        let (number, keeper, archived) = (newest.number, list.keeper, list.archived);
+        if keeper == self.node {
+            self.lists.borrow_mut().insert(segment, newest);
+        }
+        ListSummary { number, keeper, archived, sweeps_from, needs_sweep }
+    }
+
+    /// Reads a group's newest list; `None` where it has none.
+    pub(crate) async fn newest(&self, segment: SegmentId) -> Result<Option<ListSummary>, HistoryError> {
+        self.lists.borrow_mut().remove(&segment);
+        self.ensure_encryption(segment.volume).await?;
+        let archive = self.archive().await?;
+        let newest = self.read_list(&*archive, segment).await?;
+        Ok(newest.map(|newest| self.remember_list(segment, newest)))
+    }
+
+    /// Publishes a group's next list. Returns `None` if another node has already published that list number or a later one.
+    pub(super) async fn publish(
+        &self,
+        segment: SegmentId,
+        next: Newest<List>,
+    ) -> Result<Option<ListSummary>, HistoryError> {
+        self.lists.borrow_mut().remove(&segment);
+        let archive = self.archive().await?;
+        let counts = list::publish(&*archive, &self.group(segment), next.number, &next.document).await?;
+        // Check the marker again: the list is valid only if it reached the archive and not a temporarily empty mount point.
+        self.identify(&*archive).await?;
+        Ok(counts.then(|| self.remember_list(segment, next)))
+    }
+
+    /// Makes this node the group's keeper, provided that list `seen` (0 for none) is still the newest. Archiving resumes after
+    /// `from`, which leaves a gap if that is above the archived LSN. Returns `None` if another node claimed the group first.
+    pub(crate) async fn claim(
+        &self,
+        segment: SegmentId,
+        seen: u64,
+        from: Lsn,
+    ) -> Result<Option<ListSummary>, HistoryError> {
+        self.ensure_encryption(segment.volume).await?;
+        let archive = self.archive().await?;
+        let newest = list::newest::<List>(&*archive, &self.group(segment)).await?;
+        let none = || Newest { number: 0, document: List::empty(self.node, Lsn::ZERO) };
+        let Newest { number, document: mut list } = newest.unwrap_or_else(none);
+        if number != seen {
+            return Ok(None);
+        }
+        if from > list.archived {
+            let group = self.group(segment);
+            if let Some(idle) =
+                retention_policy::idle_until(&*archive, group, (&list, from), (self.clock)()).await?
+            {
+                let (empty, bytes) =
+                    RunBuilder::new(group, list.archived).finish(idle, PageId(0)..PageId(0))?;
+                let run = empty.info(number + 1, self.random());
+                create_uniquely_named(&*archive, &group.object(&run.object), bytes).await?;
+                list.push(run);
+            }
+            // Without an earlier list, the volume may simply predate archiving, so do not warn.
+            if number > 0 {
+                tracing::warn!(
+                    ?segment, archived = %list.archived, %from,
+                    "no segment retains the log after the last archived LSN: the archive has a gap"
+                );
+            }
+            (list.archived, list.sweeping) = (from, None);
+        }
+        list.keeper = self.node;
+        self.publish(segment, Newest { number: number + 1, document: list }).await
+    }
+
+    /// Starts a run from a group's log. Returns the pages that have enough records to justify an image.
+    pub(crate) fn begin(&self, segment: SegmentId, log: &RunLog) -> Result<Vec<PageId>, HistoryError> {
+        let ends = |newest: &Newest<List>| (newest.document.archived, newest.document.whole);
+        let (from, whole) = self.lists.borrow().get(&segment).map(ends).ok_or(HistoryError::Superseded)?;
+        let mut chain = Unbroken::to(whole.unwrap_or(Lsn::ZERO));
+        let mut builder = RunBuilder::new(self.group(segment), from);
+        // While only group 0 is written, its own links show how far the whole volume is archived, without reading other groups.
+        log.add_to(&mut builder, segment, |links| _ = chain.extend(links))?;
+        let to = log.batches.last().map_or(from, |(_, last)| *last);
+        let busy = builder.busy_pages(BUSY_BYTES);
+        let whole = Some(chain.point).filter(|point| *point > Lsn::ZERO);
+        self.draft.replace(Some(Draft { segment, to, builder, highest: Lsn::ZERO, whole }));
+        Ok(busy)
+    }
+
+    /// Adds page images to the run. Each comes with the LSN up to which it contains all records of its page.
+    pub(crate) fn add_images(&self, images: &[(Page, Lsn)], of_sweep: bool) -> Result<(), HistoryError> {
+        let mut draft = self.draft.borrow_mut();
+        let draft = draft.as_mut().ok_or(HistoryError::Superseded)?;
+        for (page, complete) in images {
+            draft.builder.image(page, *complete)?;
+            if of_sweep {
+                draft.highest = draft.highest.max(page.lsn());
+            }
+        }
+        Ok(())
+    }
+
+    /// Stores the run and publishes a list that includes it. Returns the list's summary (`None` if another node published first)
+    /// and the run's size in bytes.
+    pub(crate) async fn finish(
+        &self,
+        segment: SegmentId,
+        swept: Option<Swept>,
+    ) -> Result<(Option<ListSummary>, u64), HistoryError> {
+        let (draft, newest) = (self.draft.take(), self.lists.borrow_mut().remove(&segment));
+        let draft = draft.filter(|draft| draft.segment == segment).ok_or(HistoryError::Superseded)?;
+        let Newest { number, document: mut list } = newest.ok_or(HistoryError::Superseded)?;
+        let Draft { to, builder, highest, whole, .. } = draft;
+        let from = builder.from();
+        let pages = swept.as_ref().map_or(PageId(0)..PageId(0), |swept| swept.pages.clone());
+        let (finished, bytes) = builder.finish(to, pages)?;
+        let run = finished.info(number + 1, self.random());
+        let archive = self.archive().await?;
+        create_uniquely_named(&*archive, &self.group(segment).object(&run.object), bytes).await?;
+        list.push(run);
+        list.whole = whole;
+        if let Some(swept) = swept {
+            if swept.is_complete {
+                self.swept.borrow_mut().insert(segment, (self.clock)());
+            }
+            note_sweep(&mut list, (from, to), highest, &swept);
+        }
+        let known = self.publish(segment, Newest { number: number + 1, document: list }).await?;
+        Ok((known, finished.bytes))
+    }
+
+    /// Writes the volume's current name and description to the archive.
+    pub(super) async fn describe(&self, volume: VolumeId) -> Result<(), HistoryError> {
+        let Some(describe) = &self.describe else { return Ok(()) };
+        let Some(Described { about, epoch, renamed_at }) = describe(volume).await else { return Ok(()) };
+        self.ensure_encryption(volume).await?;
+        let sighting = DescriptionTimestamp {
+            micros: renamed_at.unwrap_or(self.now() * MICROS),
+            epoch,
+            is_new_name: false,
+        };
+        Ok(list::describe(&*self.archive().await?, (self.cluster, volume), &about, sighting).await?)
+    }
+
+    /// Updates the volume's description, follows the volume's log chain through the runs of all groups, and records in group 0's
+    /// list how far that chain is complete.
+    pub(crate) async fn follow_volume_chain(&self, segment: SegmentId) -> Result<(), HistoryError> {
+        let newest = self.lists.borrow().get(&segment).cloned();
+        let Some(Newest { number, document: mut list }) = newest else { return Ok(()) };
+        let archive = self.archive().await?;
+        self.describe(segment.volume).await?;
+        if list.whole.is_some_and(|whole| whole >= list.archived) {
+            return Ok(());
+        }
+        let of = (self.cluster, segment.volume);
+        let followed =
+            async { VolumeHistory::open(&*archive, of).await?.newest_within(FOLLOWED_BYTES).await };
+        match followed.await {
+            Ok(point) if point > list.whole.unwrap_or(Lsn::ZERO) => {
+                list.whole = Some(point);
+                self.publish(segment, Newest { number: number + 1, document: list }).await?;
+            }
+            Ok(_) | Err(VolumeHistoryError::Unknown { .. }) => {}
+            // A problem with another group must not stop this group from being archived.
+            Err(error) => {
+                tracing::warn!(?segment, %error, "cannot determine the LSN up to which the whole volume is archived")
+            }
+        }
+        Ok(())
+    }
+
+    /// Performs archive maintenance: merges runs when due, drops expired runs, and deletes objects that no list refers to. Returns
+    /// `None` if another node has become the keeper. If `is_hurried` is set, large merges are postponed, because nothing is
+    /// archived during one.
+    pub(crate) async fn run_maintenance(
+        &self,
+        segment: SegmentId,
+        is_hurried: bool,
+    ) -> Result<Option<ListSummary>, HistoryError> {
+        let newest = self.lists.borrow().get(&segment).cloned();
+        let Some(Newest { number, document: mut list }) = newest else { return Ok(None) };
+        let (archive, group, now) = (self.archive().await?, self.group(segment), (self.clock)());
+        let can_wait = |range: &Range<usize>| {
+            let bytes: u64 = list.runs[range.clone()].iter().map(|run| run.bytes).sum();
+            bytes > QUICK_FOLD_BYTES && list.runs.len() - range.start < UNFOLDED_MAX
+        };
+        if let Some(range) = plan(&list.runs).filter(|range| !(is_hurried && can_wait(range))) {
+            let old = list.runs[range].to_vec();
+            let folded = fold(&*archive, group, &old, number + 1, self.random()).await?;
+            if list.replace(&old, folded) {
+                return self.publish(segment, Newest { number: number + 1, document: list }).await;
+            }
+        }
+        let cleaned = self.cleaned.borrow().get(&segment).copied();
+        if cleaned.is_none_or(|at| now >= at + CLEAN_AGAIN_S) {
+            if let Some(needs) = retention_policy::retention_needs(&*archive, group, &list, now).await? {
+                let kept = retain(&list, &needs);
+                if kept != list {
+                    return self.publish(segment, Newest { number: number + 1, document: kept }).await;
+                }
+            }
+            // This node has no upload in progress, because it does one job at a time.
+            clean(&*archive, &group, self.node, &BTreeSet::new(), now).await?;
+            self.cleaned.borrow_mut().insert(segment, now);
+        }
+        Ok(Some(self.remember_list(segment, Newest { number, document: list })))
+    }
+}
+
+/// The links of a batch's records in `(from, to]`.
+fn links_of(batch: &Batch, (from, to): (Lsn, Lsn)) -> impl Iterator<Item = RecordLinks> {
+    let links = batch.records().flatten().map(|(_, record)| record.links);
+    links.filter(move |links| from < links.lsn && links.lsn <= to)
+}
+
+/// Records in `list` the sweep progress of the run `(from, to]`, whose sweep images are no newer than `highest`.
+fn note_sweep(list: &mut List, (from, to): (Lsn, Lsn), highest: Lsn, swept: &Swept) {
+    let begins = SweepProgress { from, next: PageId(0), highest: Lsn::ZERO };
+    let SweepProgress { from, highest: before, .. } = list.sweeping.take().unwrap_or(begins);
+    let highest = highest.max(before);
+    if swept.is_complete {
+        list.sweeps.push(Sweep { from, to, highest });
+    } else {
+        list.sweeping = Some(SweepProgress { from, next: swept.pages.end, highest });
+    }
+}
