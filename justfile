@@ -1,18 +1,18 @@
-# One door in. `just verify` only reads; `just fix` writes.
+# Common development tasks. `just verify` does not change the sources; `just fix` does.
 
-# Everything that a change must pass.
+# Runs the checks that every change must pass.
 verify:
     .ci/run
 
-# Formats, and applies what clippy can apply by itself.
+# Formats the code and applies clippy's automatic fixes.
 fix:
     cargo fmt --all
     cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 
-# A whole cluster on this machine; Ctrl-C stops it.
+# Runs a complete cluster on this machine; Ctrl-C stops it.
 dev *arguments:
     cargo run --release -- dev {{arguments}}
 
-# The tests alone, or those whose name contains a word.
+# Runs all tests, or those whose name contains the given word.
 test *arguments:
     cargo test --workspace {{arguments}}

@@ -1,4 +1,4 @@
-// Shows what /console/state tells, every two seconds. Whatever comes from users (names, statements) is put on the page as text.
+// Polls /console/state every two seconds and renders it. User-supplied strings (names, statements) are inserted as text, never as HTML.
 "use strict";
 
 const byId = (id) => document.getElementById(id);
@@ -29,7 +29,7 @@ function bytes(count) {
   return `${Math.round(count)}\u00a0${units[unit]}`;
 }
 
-// A number stays on one line with its unit.
+// Formats a duration so that the number and its unit stay on one line.
 function time(seconds) {
   if (seconds == null) return "";
   if (seconds < 1) return `${Math.round(seconds * 1000)}\u00a0ms`;
@@ -53,7 +53,7 @@ function figure(name, value, className, line) {
   return card;
 }
 
-// What the writers say of each copy, by node.
+// Returns the state of each copy as reported by the writers, grouped by storage node.
 function copiesByNode(state) {
   const copies = new Map();
   for (const volume of state.view.volumes) {
@@ -63,7 +63,7 @@ function copiesByNode(state) {
       for (const { node, created } of placed.members) {
         const member = group?.members.find((member) => member.node === node);
         const lag = member ? Math.max(0, group.pgcl - member.scl) : 0;
-        // Without an engine nobody reports on the copy, and it is no fault that it takes no log.
+        // A volume without a writer has no reports on its copies, so a copy that receives no log is idle, not faulty.
         const isIdle = !volume.writer && state.view.nodes.some((known) => known.id === node && known.alive);
         const kind = isIdle ? "idle" : !member ? "away" : member.live ? "live" : member.catching_up ? "behind" : "away";
         const words = { live: "takes log", behind: "is brought up to date", away: "is away, or its engine is",
@@ -104,7 +104,7 @@ function showZones(state) {
       .map((node) => showNode(node, copies.get(node.id) ?? [], state.nodes[node.id])))));
 }
 
-// What storage nodes say is wrong with the archive: one text for each kind.
+// Returns the archive problems that storage nodes report, with one message per kind.
 function archiveProblems(state) {
   const problems = Object.values(state.nodes).flatMap((health) => health?.archive?.problems ?? []);
   return new Map(problems.map(({ kind, what }) => [kind, what]));
@@ -123,7 +123,7 @@ function showFigures(state) {
   if (before) {
     const seconds = Math.max(0.1, (now.at - before.at) / 1000);
     for (const name of ["commits", "log"]) {
-      // An engine that was started again counts from zero.
+      // An engine's counters reset to zero when it restarts.
       lines[name].push(Math.max(0, (now[name] - before[name]) / seconds));
       if (lines[name].length > 60) lines[name].shift();
     }
