@@ -236,7 +236,7 @@ impl<'a> MiniTxn<'a> {
     }
 
     fn stage(&mut self, h: PageHandle, patch: Patch<'_>) {
-        assert!(patch.check().is_ok(), "a patch stays inside the page's body");
+        assert!(patch.check().is_ok(), "a patch must stay inside the page's body");
         let record = match self.held[h.0].record {
             Some(record) => record,
             None => self.begin_record(h),

@@ -479,7 +479,7 @@ fn fast_path_not_null_columns(
 }
 
 fn no_null() -> SqlError {
-    SqlError::internal("a column that must not be NULL")
+    SqlError::internal("COPY found a null value in a NOT NULL column")
 }
 
 fn empty(leaves: &Leaves) -> Vec<Batch> {

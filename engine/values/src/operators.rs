@@ -23,7 +23,7 @@ pub struct Binary {
 
 /// Returns the internal error for operand types that the binder should have ruled out.
 fn mismatch() -> SqlError {
-    SqlError::internal("an operator was given values of types it was not bound for")
+    SqlError::internal("an operator was called with operands of unexpected types")
 }
 
 pub(crate) fn checked_float8(f: f64, infinite_ok: bool, zero_ok: bool) -> SqlResult<Datum> {

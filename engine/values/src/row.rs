@@ -155,7 +155,7 @@ impl RowLayout {
     /// Appends the encoded row. `row` must have a value of the right type, or an out-of-line pointer, for each column.
     pub fn encode(&self, row: &[Datum], out: &mut Vec<u8>) -> SqlResult<()> {
         if row.len() != self.types.len() || row.len() > MAX_COLUMNS {
-            return Err(SqlError::internal("a row does not fit its table's layout"));
+            return Err(SqlError::internal("a row's number of columns does not match its table's layout"));
         }
         let start = out.len();
         let var_bytes: usize = row.iter().zip(&self.types).map(|(d, ty)| var_size(d, *ty)).sum();

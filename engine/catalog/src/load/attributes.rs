@@ -67,7 +67,7 @@ impl<'l> Attributes<'l> {
             let column = loader.attempt(Definition::Column(*table, columns.len()), column);
             columns.push(column.unwrap_or_else(|| self.placeholder(*table, row)));
             if columns.len() as i64 != *number {
-                return Err(SqlError::corrupt(format!("table {table} misses column {}", columns.len())));
+                return Err(SqlError::corrupt(format!("the definition of table {table} is missing column {}", columns.len())));
             }
         }
         Ok(by_table)
@@ -108,7 +108,7 @@ impl<'l> Attributes<'l> {
         // System tables have the same collations in all databases.
         let ty = if table < FIRST_USER_OID { ty } else { view.collated(ty, row.oid("attcollation"))? };
         let missing = missing(row.get("attmissingval"), ty, declared.as_deref()).map_err(|error| {
-            SqlError::corrupt(format!("the value of column \"{name}\" in old rows: {error}"))
+            SqlError::corrupt(format!("cannot read the stored default of column \"{name}\" for rows that predate the column: {error}"))
         })?;
         Ok(ColumnInfo {
             name,

@@ -14,7 +14,7 @@ use crate::{Catalog, system_tables};
 pub fn large_objects(view: &CatalogSnapshot) -> SqlResult<(&Arc<TableInfo>, &Arc<TableInfo>)> {
     let pages = view.table(system_tables::PG_LARGEOBJECT.oid);
     let both = pages.zip(view.table(system_tables::PG_LARGEOBJECT_METADATA.oid));
-    both.ok_or_else(|| SqlError::corrupt("the catalog has no pg_largeobject"))
+    both.ok_or_else(|| SqlError::corrupt("system table pg_largeobject is missing from the catalog"))
 }
 
 impl Catalog {

@@ -66,7 +66,7 @@ pub(crate) fn encode(of: &PartitionOf) -> String {
 
 /// Decodes what [`encode`] wrote, for a partition key of these types.
 pub(crate) fn decode(text: &str, types: &[SqlType], user_types: &UserTypes) -> SqlResult<PartitionBound> {
-    let damaged = || SqlError::corrupt(format!("the bound {text} of a partition"));
+    let damaged = || SqlError::corrupt(format!("partition bound {text} cannot be decoded"));
     let lost = || SqlError::new(sqlstate::DATA_CORRUPTED, "an earlier release stored it without its values");
     let json: Value = serde_json::from_str(text).map_err(|_| damaged())?;
     let list = |name: &str| json.get(name).and_then(Value::as_array);

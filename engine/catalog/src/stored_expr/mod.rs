@@ -48,7 +48,7 @@ pub fn query(text: &str) -> SqlResult<Query> {
 pub fn statement(text: &str) -> SqlResult<Statement> {
     let parsed = sextant_parser::parse(text).map_err(|error| unreadable(text, &error))?;
     let first = parsed.into_iter().next().map(|parsed| parsed.statement);
-    first.ok_or_else(|| SqlError::corrupt("a definition has no statement"))
+    first.ok_or_else(|| SqlError::corrupt("a stored definition contains no SQL statement"))
 }
 
 fn unreadable(text: &str, error: &SyntaxError) -> SqlError {

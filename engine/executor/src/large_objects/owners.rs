@@ -29,7 +29,7 @@ impl LargeObjectMetadata {
 
     fn read(row: RowId, values: &[Datum]) -> SqlResult<LargeObjectMetadata> {
         let [Datum::Oid(oid), Datum::Oid(owner), acl] = values else {
-            return Err(SqlError::corrupt("a large object without an owner"));
+            return Err(SqlError::corrupt("the metadata of a large object has no valid owner"));
         };
         let damaged =
             || SqlError::corrupt(format!("the stored privileges of large object {oid} are corrupt"));

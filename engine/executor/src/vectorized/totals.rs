@@ -216,7 +216,7 @@ impl Accumulator {
                 }
             }
             // The argument always has the kind for which the accumulator was created.
-            _ => debug_assert!(false, "an argument of another kind"),
+            _ => debug_assert!(false, "the argument's type does not match the accumulator"),
         }
     }
 

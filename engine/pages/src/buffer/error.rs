@@ -46,7 +46,7 @@ pub enum StorageError {
     },
     /// A value is too long for an index to compute keys from it.
     #[error(
-        "a value of {len} bytes is too long to make index keys of, the limit is {limit} bytes; nothing was changed"
+        "a value of {len} bytes is too long to be indexed (the limit is {limit} bytes); nothing was changed"
     )]
     KeySourceTooLarge {
         /// The value's length in bytes.
@@ -56,7 +56,7 @@ pub enum StorageError {
     },
     /// A mini-transaction's changes to one page exceed the maximum size of a redo record.
     #[error(
-        "a mini-transaction logs {bytes} bytes for {page:?}, over the limit of a record; nothing was changed"
+        "a mini-transaction logs {bytes} bytes for {page:?}, more than a redo record can hold; nothing was changed"
     )]
     RecordTooLarge {
         page: PageId,
@@ -64,7 +64,7 @@ pub enum StorageError {
         bytes: usize,
     },
     /// The volume has a page format that this engine does not support.
-    #[error("the volume has page format {found}, this engine knows {known}; use an engine of its version")]
+    #[error("the volume has page format {found}, but this engine supports {known}; use a matching release")]
     Format {
         /// The format version in the control page.
         found: u32,

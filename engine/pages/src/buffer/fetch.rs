@@ -215,7 +215,7 @@ impl BufferPool {
 /// Checks that storage returned the requested page, and that the page is structurally valid.
 pub(super) fn verify(page: PageId, image: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
     if page::lsn(image) != Lsn::ZERO && page::id(image) != page {
-        let what = "storage answered with another page";
+        let what = "storage returned a different page than the one requested";
         return Err(StorageError::Corrupt { page, what });
     }
     btree::verify(image).map_err(|what| StorageError::Corrupt { page, what })

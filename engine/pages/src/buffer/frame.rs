@@ -227,7 +227,7 @@ impl Arena {
     pub(super) fn pin(&self, n: u32) -> Pinned<'_> {
         let frame = self.frame(n);
         let before = frame.pins.fetch_add(1, Ordering::Acquire);
-        assert!(before < CLAIMED - 1, "a claimed frame is not pinned");
+        assert!(before < CLAIMED - 1, "a claimed frame must not be pinned");
         frame.used();
         Pinned { arena: self, frame: n }
     }

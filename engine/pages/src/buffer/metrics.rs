@@ -74,12 +74,12 @@ fn families(stats: &PoolStats) -> Vec<Figure> {
         ("full_waits_total", "Times a page read waited for a frame", stats.full_waits),
         (
             "latch_retries_total",
-            "Times a mini-transaction started over because a latch could not be had in time",
+            "Times a mini-transaction restarted because it could not acquire a latch in time",
             stats.contended,
         ),
         (
             "came_back_total",
-            "Pages read again a short time after they had left the cache; a larger one would have kept them",
+            "Pages read again soon after eviction; a larger cache would have kept them",
             stats.came_back,
         ),
     ];

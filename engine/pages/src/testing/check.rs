@@ -42,7 +42,7 @@ pub async fn check(pool: &BufferPool, tree: Tree) -> Sound {
             let bytes = page(pool, *id).await;
             verify(&bytes).unwrap();
             let node = Node(&bytes);
-            assert!(node.is_of(tree.root), "{id:?} is of another tree");
+            assert!(node.is_of(tree.root), "{id:?} belongs to another tree");
             assert_eq!(node.level(), expected, "{id:?}");
             assert_eq!((node.low(), node.high()), (&low[..], high.as_deref()), "{id:?}");
             assert_eq!(node.right(), level.get(at + 1).map(|(right, ..)| *right), "{id:?}");

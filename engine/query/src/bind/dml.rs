@@ -152,7 +152,7 @@ impl Binder<'_> {
             let is_spread = target.parts.as_ref().is_some_and(|parts| !parts.inherited);
             if others.is_some() || is_spread || target.uses_system_columns() {
                 return Err(SqlError::unsupported(
-                    "WHERE CURRENT OF with other tables, of a partitioned one, or of a view with ctid",
+                    "WHERE CURRENT OF with a join, on a partitioned table, or on a view that uses ctid",
                 ));
             }
             return Ok(Wanted::Current(cursor.clone()));

@@ -176,7 +176,7 @@ impl Binder<'_> {
                 let rel = Rel::Table { table, alias, locking, with_id: true };
                 (rel, self.call("_chance_of_row", vec![place, seed])?)
             }
-            (Some(_), _) => return Err(SqlError::unsupported("TABLESAMPLE with REPEATABLE in this place")),
+            (Some(_), _) => return Err(SqlError::unsupported("TABLESAMPLE with REPEATABLE on anything but a plain table scan")),
             (None, rel) => (rel, self.call("random", Vec::new())?),
         };
         let hundred = TypedExpr::new(Expr::Const(Datum::Float8(100.0)), SqlType::FLOAT8);
@@ -248,7 +248,7 @@ impl Binder<'_> {
         let rel = if !args.is_empty() {
             Rel::Apply { kind, left: left_rel, right: right_rel, args, on }
         } else if kind == JoinKind::Full && on.as_ref().is_some_and(Expr::has_subplan) {
-            return Err(SqlError::unsupported("FULL JOIN on a sub-query that looks at its rows"));
+            return Err(SqlError::unsupported("FULL JOIN with a correlated subquery in its join condition"));
         } else if !swap {
             Rel::Join { kind, left: left_rel, right: right_rel, on }
         } else {

@@ -112,12 +112,12 @@ impl Binder<'_> {
                     ExprKind::Row { fields, .. } if fields.len() == columns.len() => {
                         (&columns[..], fields.clone())
                     }
-                    _ => return Err(SqlError::unsupported("this SET of a view with INSTEAD OF triggers")),
+                    _ => return Err(SqlError::unsupported("multiple-column SET without a matching list of values on a view with INSTEAD OF triggers")),
                 },
             };
             for (column, value) in columns.iter().zip(given) {
                 if !column.path.is_empty() {
-                    return Err(SqlError::unsupported("SET of a part of a view's column"));
+                    return Err(SqlError::unsupported("assigning to a field or element of a view's column"));
                 }
                 let place = place(&view, &column.name)?;
                 self.use_written(&way, place, PrivilegeSet::UPDATE);

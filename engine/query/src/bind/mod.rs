@@ -451,7 +451,7 @@ impl<'a> Binder<'a> {
     }
 
     fn nested<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
-        limits::check(self.depth, limits::QUERY_DEPTH_MAX, "too many queries within queries")?;
+        limits::check(self.depth, limits::QUERY_DEPTH_MAX, "subqueries are nested too deeply")?;
         self.depth += 1;
         let sets = self.sets.take();
         let result = self.without_windows("", f);

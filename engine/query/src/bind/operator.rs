@@ -74,7 +74,7 @@ impl Binder<'_> {
         match (sides.pop(), sides.pop()) {
             (Some(right), Some(left)) => self.binary(symbol, left, right),
             (Some(arg), None) => self.prefixed(symbol, arg),
-            _ => Err(SqlError::internal("an operator without a side")),
+            _ => Err(SqlError::internal("an operator is missing an operand")),
         }
     }
 

@@ -671,7 +671,7 @@ impl Binder<'_> {
 
 const AT_TOP: &str = "set-returning functions must appear at top level of FROM";
 /// An internal error message, which signals to `query_as_expression` that the expression needs a full query.
-const ONLY_QUERY: &str = "an expression that only a query can have";
+const ONLY_QUERY: &str = "this expression can only be evaluated as part of a query";
 
 /// Returns the error `"x" is not a known variable`.
 pub fn not_a_variable(name: &str) -> SqlError {

@@ -303,7 +303,7 @@ impl Expr {
                     Err(SqlError::new(sextant_values::sqlstate::UNDEFINED_PARAMETER, message))
                 }
             },
-            Expr::Aggregate(_) => Err(SqlError::internal("an aggregate outside of an aggregation")),
+            Expr::Aggregate(_) => Err(SqlError::internal("an aggregate function was evaluated outside an aggregation node")),
             Expr::Outer(n) => cx.outer.get(*n).map(Cow::Borrowed).ok_or_else(missing_subquery_result),
             Expr::Subquery(n) => match cx.subqueries.get(*n) {
                 Some(SubqueryResult::Value(value)) => borrowed(value),
@@ -401,7 +401,7 @@ impl Expr {
                 owned(of.as_record().and_then(|record| record.values.get(*n)).cloned().unwrap_or_default())
             }
             Expr::NextVal(sequence) => next_value(cx, sequence).map(|value| Cow::Owned(Datum::Int8(value))),
-            _ => Err(SqlError::internal("an expression that cannot be evaluated")),
+            _ => Err(SqlError::internal("cannot evaluate this kind of expression in this context")),
         }
     }
 

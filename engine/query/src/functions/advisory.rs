@@ -10,7 +10,7 @@ use super::SessionFunction;
 use crate::expr::{EvalCx, PendingCall};
 
 fn locks<'a>(cx: &'a EvalCx<'_>) -> SqlResult<&'a SessionLocks> {
-    cx.ctx.locks().ok_or_else(|| SqlError::internal("advisory locks outside of a session"))
+    cx.ctx.locks().ok_or_else(|| SqlError::internal("cannot use advisory locks outside a session"))
 }
 
 /// Builds a lock request from the arguments: either one `bigint` or two `integer`s.

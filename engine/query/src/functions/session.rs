@@ -195,7 +195,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "_table_of_new_row", variadic [OID, ANY] -> OID, |cx, a| table_of_row(cx, a)),
     // An INSERT assigns row IDs only after it has collected its rows.
     function!(volatile "_ctid_of_new_row", [] -> TID, |_, _| {
-        Err(SqlError::unsupported("the ctid of a row that is being inserted"))
+        Err(SqlError::unsupported("reading the ctid of a row that is being inserted"))
     }),
     // This is 0 for a row that INSERT ... ON CONFLICT inserts. The executor replaces the call for an updated row.
     function!(volatile "_xmax_of_new_row", [] -> XID, |_, _| Ok(Datum::Oid(0))),

@@ -572,7 +572,7 @@ impl SessionContext {
     /// Returns the context for a nested routine call. Fails with 54001 if calls are nested too deeply.
     pub fn in_nested_call(&self) -> SqlResult<SessionContext> {
         let calls = self.calls + 1;
-        limits::check(calls as usize, CALL_DEPTH_MAX as usize, "too many functions within functions")?;
+        limits::check(calls as usize, CALL_DEPTH_MAX as usize, "function calls are nested too deeply")?;
         Ok(SessionContext { calls, changes_seen: self.own.changed_settings.count(), ..self.clone() })
     }
 

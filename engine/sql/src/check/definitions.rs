@@ -143,7 +143,7 @@ impl Checker<'_> {
             };
             let index_name = view.qualified_name((table.namespace, &index.name));
             let effect = if index.unique {
-                " The key is not enforced there; REINDEX names any duplicate."
+                " Uniqueness is not enforced in that partition; REINDEX reports any duplicate."
             } else {
                 ""
             };

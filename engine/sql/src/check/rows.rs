@@ -230,7 +230,7 @@ impl CheckedTable {
                 return Ok(Some(self.bad_row(
                     KIND,
                     row.id,
-                    format!("{this} is outside the bound: {}", error.message),
+                    format!("{this} is outside the partition bound: {}", error.message),
                 )));
             }
         };
@@ -240,7 +240,7 @@ impl CheckedTable {
             return Ok(Some(self.bad_row(
                 KIND,
                 row.id,
-                format!("{problem}, which has its key of {} already", quoted(index)),
+                format!("{problem}, which already has a row with the same key in index {}", quoted(index)),
             )));
         }
         // An UPDATE through the root moves the row without the ON DELETE actions that a DELETE would run.

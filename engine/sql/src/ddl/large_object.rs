@@ -12,7 +12,7 @@ use super::privileges::grant::RequestedPrivileges;
 impl Ddl<'_> {
     async fn large_object(&mut self, object: &ObjectReference) -> SqlResult<LargeObjectMetadata> {
         let ObjectReference::LargeObject(oid) = object else {
-            return Err(SqlError::internal("a large object without a number"));
+            return Err(SqlError::internal("expected a large object OID"));
         };
         let (view, newest) = (self.view(), self.txn.newest());
         large_objects::find(&view, &newest, *oid).await

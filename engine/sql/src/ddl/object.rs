@@ -39,7 +39,7 @@ pub(super) fn name_of(object: &ObjectReference) -> SqlResult<&ObjectName> {
     match object {
         ObjectReference::Name(name) => Ok(name),
         ObjectReference::Type(ty) => Ok(&ty.name),
-        _ => Err(SqlError::internal("an object that is not called by its name")),
+        _ => Err(SqlError::internal("expected an object that is identified by name")),
     }
 }
 

@@ -258,7 +258,7 @@ pub(super) fn refuse_locking(query: &Query) -> SqlResult<()> {
 fn recursive(create: &CreateView) -> SqlResult<Query> {
     let (name, at) = (create.name.name().to_owned(), create.query.at);
     if create.columns.is_empty() {
-        return Err(SqlError::syntax("CREATE RECURSIVE VIEW needs the names of its columns"));
+        return Err(SqlError::syntax("CREATE RECURSIVE VIEW requires a column list"));
     }
     let column = |column: &String| Target {
         value: Expr { kind: ExprKind::Column(vec![column.clone()]), at },

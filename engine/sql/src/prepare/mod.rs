@@ -294,7 +294,7 @@ async fn bind(
     binder.variables = statement.variables.clone();
     let tree = statement.tree.as_deref();
     let tree =
-        tree.ok_or_else(|| SqlError::internal("a statement of the session was given to the planner"))?;
+        tree.ok_or_else(|| SqlError::internal("a session-level statement unexpectedly reached the planner"))?;
     if let Some(relation) = statement.rule_expansion.as_ref().and_then(|fired| fired.privilege_relation()) {
         binder.use_rule_owner_privileges(relation);
     }

@@ -173,7 +173,7 @@ impl Runner<'_> {
         body: &[Statement],
     ) -> SqlResult<Flow> {
         if prepared.columns.is_empty() {
-            return Err(SqlError::syntax("cannot open a statement without rows as cursor"));
+            return Err(SqlError::syntax("cannot open a cursor for a statement that does not return rows"));
         }
         let (shape, mut any) = (shape_of(&prepared.columns), false);
         let mut execution = self.execution(prepared, params)?;

@@ -80,7 +80,7 @@ impl Routines for Interpreter {
     ) -> BoxFuture<'a, SqlResult<ReturnedRows>> {
         Box::pin(async move {
             let outcome = runner::run(callee, args, Some(declared), cx).await?;
-            outcome.rows.ok_or_else(|| SqlError::internal("a function without its rows"))
+            outcome.rows.ok_or_else(|| SqlError::internal("a set-returning function produced no result set"))
         })
     }
 

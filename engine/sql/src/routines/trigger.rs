@@ -19,7 +19,7 @@ pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut Cx<'_>) -> SqlResult<Op
     bulk_insert::flush_pending_keys(cx.txn).await?;
     let code = parsed_body(fired.routine)?;
     let Kind::Block(function) = &code.kind else {
-        return Err(SqlError::internal("a trigger function that is not in PL/pgSQL"));
+        return Err(SqlError::internal("the trigger function is not written in PL/pgSQL"));
     };
     let mut ctx = cx.ctx.in_trigger()?;
     let before = apply_role_and_settings(&mut ctx, fired.routine, cx)?;
@@ -64,7 +64,7 @@ pub(crate) fn fire_event<'a>(
 async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mut Cx<'_>) -> SqlResult<()> {
     let code = parsed_body(routine)?;
     let Kind::Block(function) = &code.kind else {
-        return Err(SqlError::internal("a trigger function that is not in PL/pgSQL"));
+        return Err(SqlError::internal("the trigger function is not written in PL/pgSQL"));
     };
     let mut ctx = cx.ctx.in_event(event.clone())?;
     let before = apply_role_and_settings(&mut ctx, routine, cx)?;

@@ -134,7 +134,7 @@ impl<P: Payload> Sorter<P> {
         }
         self.write_run().await?;
         let Some(file) = self.file.take() else {
-            return Err(SqlError::internal("runs of a sort without a file"));
+            return Err(SqlError::internal("an external sort has spilled runs but no temporary file"));
         };
         let fan_in = self.budget.fan_in();
         let mut runs = self.runs;
@@ -227,7 +227,7 @@ impl<P: Payload> Merge<P> {
             return Ok(None);
         };
         let Some(payload) = self.payloads[n].take() else {
-            return Err(SqlError::internal("a run of a merge without its entry"));
+            return Err(SqlError::internal("a run of an external sort has no current entry to merge"));
         };
         self.advance(n).await?;
         Ok(Some((key, payload)))

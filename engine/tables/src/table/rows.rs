@@ -93,7 +93,7 @@ impl Table {
         let key = row_key(id);
         let step = |mtr: &mut MiniTxn<'_>| {
             self.tree.edit(mtr, &key, |old, _| {
-                debug_assert!(old.is_none(), "a row id is handed out once");
+                debug_assert!(old.is_none(), "a row id must not be assigned twice");
                 Ok((Edit::Put(value.to_vec()), ()))
             })
         };

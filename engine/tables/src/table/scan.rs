@@ -157,7 +157,7 @@ impl TableScan {
                 entries.push(RowId(row), place);
             }
         };
-        let what = "storage sent an excerpt that cannot be read";
+        let what = "storage returned a page excerpt that cannot be decoded";
         let unpacked = excerpt.unpack(&selecting.selection, arena, enter);
         unpacked.map_err(|_| StorageError::Corrupt { page: table.tree.root, what })?;
         let next = excerpt.ids.end;

@@ -58,7 +58,7 @@ pub enum TxnError {
         by: TxId,
     },
     /// The caller wrote a row that no longer exists, which is a bug in a higher layer. Nothing was changed.
-    #[error("row {row} of table {table} is gone and cannot be written")]
+    #[error("row {row} of table {table} no longer exists and cannot be written")]
     RowGone {
         /// The OID of the table.
         table: u32,

@@ -45,7 +45,7 @@ impl Metrics {
             ),
             savepoint_rollbacks: counter(
                 "sextant_engine_savepoint_rollbacks_total",
-                "Rollbacks to a savepoint, those after an error behind one included",
+                "Rollbacks to a savepoint, including those caused by an error after the savepoint",
             ),
             lock_waits: counter(
                 "sextant_engine_lock_waits_total",
@@ -53,25 +53,25 @@ impl Metrics {
             ),
             waiting: gauge(
                 "sextant_engine_lock_waiting",
-                "Transactions that wait for a lock or for another's end, as the last background pass saw it",
+                "Transactions waiting for a lock or for another transaction to end, as of the last background pass",
             ),
-            deadlocks: counter("sextant_engine_deadlocks_total", "Waits refused because they closed a cycle"),
+            deadlocks: counter("sextant_engine_deadlocks_total", "Lock waits refused because they would deadlock"),
             serializable_refused: counter(
                 "sextant_engine_serializable_refused_total",
-                "Steps of SERIALIZABLE transactions refused for read/write dependencies",
+                "Serialization failures of SERIALIZABLE transactions due to read/write dependencies",
             ),
             serializable_kept: gauge(
                 "sextant_engine_serializable_kept",
-                "SERIALIZABLE transactions that run or that one that runs may still have missed, when the last one began",
+                "SERIALIZABLE transactions tracked for conflicts (running, or overlapping a running one), sampled when the latest began",
             ),
-            undo_pages: gauge("sextant_engine_undo_pages", "Undo pages that this engine knows"),
+            undo_pages: gauge("sextant_engine_undo_pages", "Undo pages tracked by this engine"),
             oldest_snapshot_lag: gauge(
                 "sextant_engine_oldest_snapshot_lag_bytes",
                 "Bytes of log between the oldest snapshot in use and the VDL",
             ),
             oldest_snapshot_age: register_gauge!(
                 "sextant_engine_oldest_snapshot_age_seconds",
-                "How long the oldest snapshot in use has been so, as the background passes saw it; 0 when there is none"
+                "Seconds for which the oldest snapshot in use has been the oldest, as sampled by background passes; 0 if there is none"
             )
             .expect("each metric is registered once"),
             vacuumed_rows: counter("sextant_engine_vacuumed_rows_total", "Dead rows removed"),
@@ -81,23 +81,23 @@ impl Metrics {
             ),
             vacuumed_values: counter(
                 "sextant_engine_vacuumed_values_total",
-                "Large values removed that no row refers to any more",
+                "Large values removed because no row references them any more",
             ),
             garbage_lost: counter(
                 "sextant_engine_garbage_lost_total",
-                "Dead rows, index entries and large values left to a whole vacuum because the cleaner's list was full",
+                "Dead rows, index entries and large values left for a vacuum of the whole table because the background cleaner's queue was full",
             ),
             freed_pages: counter(
                 "sextant_engine_freed_pages_total",
-                "Pages of dropped tables and indexes given back, and of those whose creation was rolled back",
+                "Pages freed from tables and indexes that were dropped or whose creation was rolled back",
             ),
             trees_to_free: gauge(
                 "sextant_engine_trees_to_free",
-                "Dropped tables' and indexes' trees that a snapshot still needs or that could not be freed, as the last pass left it",
+                "B+trees of dropped tables and indexes that a snapshot still needs or that could not be freed, as of the last background pass",
             ),
             tree_free_failures: counter(
                 "sextant_engine_tree_free_failures_total",
-                "Dropped trees that could not be freed; their pages stay listed, and the next start tries again",
+                "B+trees of dropped tables and indexes that could not be freed; the engine retries when it restarts",
             ),
         }
     }

@@ -72,10 +72,10 @@ impl TransactionSystem {
         };
         read_record(self.pool(), at, |record| {
             if (record.writer, record.root, record.row) != (newer.txid, tree.root, row_id) {
-                return Err("an undo record belongs to another version than the one that points at it");
+                return Err("a row version points to an undo record that belongs to a different version");
             }
             if !record.rebuild(row) {
-                return Err("an undo record does not fit the version that points at it");
+                return Err("an undo record cannot be applied to the row version that points to it");
             }
             Ok(Some(record.old))
         })

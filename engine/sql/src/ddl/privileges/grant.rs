@@ -177,7 +177,7 @@ impl Ddl<'_> {
             (ObjectReference::Function(signature), _) => match self.find_routine(kind, signature)? {
                 Some(routine) => ObjectAddress::Routine(routine.oid),
                 None if functions::exists(signature.name.name()) => {
-                    return Err(SqlError::unsupported("GRANT and REVOKE on the system's own functions"));
+                    return Err(SqlError::unsupported("GRANT or REVOKE on built-in functions"));
                 }
                 None => return Err(self.missing_function(kind, signature)?),
             },
@@ -210,7 +210,7 @@ impl Ddl<'_> {
 
     fn relation_target(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<ObjectAddress> {
         if sextant_query::system::find(name.schema(), name.name()).is_some() {
-            return Err(SqlError::unsupported("GRANT and REVOKE on the system's own relations"));
+            return Err(SqlError::unsupported("GRANT or REVOKE on system catalogs and views"));
         }
         let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;
         let wrong = |what: &str| {

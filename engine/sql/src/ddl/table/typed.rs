@@ -78,7 +78,7 @@ impl Ddl<'_> {
             info.ok_or_else(|| wrong_object(format!("type {} is not a composite type", name.name())))?;
         self.lock_used_type(Some(&info)).await?;
         let TypeKind::Composite(fields) = &info.kind else {
-            return Err(SqlError::internal("a composite type without fields"));
+            return Err(SqlError::internal("could not find the fields of a composite type"));
         };
         let fields = fields.clone();
         Ok((info, fields))

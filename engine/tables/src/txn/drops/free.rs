@@ -45,7 +45,7 @@ impl TransactionSystem {
                 Err(error @ StorageError::Volume(_)) => Err(error),
                 Err(error) if error.is_retryable() => Err(error),
                 Err(error) => {
-                    tracing::error!(%error, root = entry.root.0, "a dropped tree could not be freed; its pages stay listed until the next start");
+                    tracing::error!(%error, root = entry.root.0, "could not free the pages of a dropped table or index; will retry when the engine restarts");
                     METRICS.tree_free_failures.inc();
                     self.drops.given_up.lock().insert(entry.root);
                     Ok(true)
