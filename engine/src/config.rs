@@ -318,13 +318,13 @@ impl EngineConfig {
         }
         if self.cache_bytes < 4 << 20 {
             return Err(format!(
-                "`cache_bytes` is {}; less than 4 MiB cannot hold what one statement touches",
+                "`cache_bytes` is {}; it must be at least 4 MiB to hold the pages that one statement uses",
                 self.cache_bytes
             ));
         }
         if self.cache_bytes_min.is_some_and(|min| !(4 << 20..=self.cache_bytes).contains(&min)) {
             return Err(format!(
-                "`cache_bytes_min` must be 4 MiB at least and `cache_bytes`, {}, at most",
+                "`cache_bytes_min` must be between 4 MiB and `cache_bytes` ({})",
                 self.cache_bytes
             ));
         }
@@ -343,7 +343,7 @@ impl EngineConfig {
         }
         if self.ssl_cert_file.is_some() != self.ssl_key_file.is_some() {
             return Err(
-                "`ssl_cert_file` and `ssl_key_file` belong together: one of them is missing".to_owned()
+                "`ssl_cert_file` and `ssl_key_file` must be set together: one of them is missing".to_owned()
             );
         }
         if self.ssl_ca_file.is_some() && self.ssl_cert_file.is_none() {

@@ -425,7 +425,7 @@ async fn name(database: &Arc<Database>, wanted: Option<&str>) -> Result<(), Engi
     if view.has_several_databases() {
         if let Some(wanted) = wanted.filter(|wanted| view.database_named(wanted).is_none()) {
             sextant_sql::create_database(database, wanted).await?;
-            tracing::info!(database = wanted, "the volume has a new database");
+            tracing::info!(database = wanted, "created a database on the volume");
         }
         return Ok(());
     }
@@ -434,11 +434,11 @@ async fn name(database: &Arc<Database>, wanted: Option<&str>) -> Result<(), Engi
         (Some(wanted), before) => {
             database.rename(wanted).await?;
             let before = before.as_deref().unwrap_or("any name");
-            tracing::info!(database = wanted, before, "the volume's database has a new name");
+            tracing::info!(database = wanted, before, "renamed the volume's database");
         }
         (None, Some(_)) => {}
         (None, None) => tracing::warn!(
-            "this volume's database has no name: clients get it under any, also those that want another one. \
+            "this volume's database has no name: clients connect to it whichever database name they request. \
              Name it with --database NAME or ALTER DATABASE"
         ),
     }
@@ -447,7 +447,7 @@ async fn name(database: &Arc<Database>, wanted: Option<&str>) -> Result<(), Engi
 
 /// Lets running statements finish for up to `drain`, then stops them.
 async fn stop(server: &Server, drain: Duration) {
-    tracing::info!(connections = server.connections(), "stopping: sessions end when their statement does");
+    tracing::info!(connections = server.connections(), "stopping: sessions end when their current statement finishes");
     if !server.end(End::Drain, drain).await {
         tracing::warn!(
             connections = server.connections(),
@@ -465,7 +465,7 @@ async fn hand_over(server: &Server) {
     if !server.end(End::HandOver, HAND_OVER).await {
         tracing::warn!(
             connections = server.connections(),
-            "transactions are still open: they are rolled back"
+            "rolling back the transactions that are still open"
         );
         server.end(End::Stop, GOODBYE).await;
     }

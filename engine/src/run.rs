@@ -41,7 +41,7 @@ pub enum EngineError {
     Listen(#[from] std::io::Error),
     /// The session threads cannot be started.
     #[error(
-        "no threads for sessions: {0}. Raise the limits of processes and open files, and start the engine again"
+        "could not start the session threads: {0}. Raise the limits on processes and open files, and start the engine again"
     )]
     Threads(#[source] std::io::Error),
     /// The volume cannot be opened, and trying again would not help.
@@ -62,7 +62,7 @@ pub enum EngineError {
     #[error("{0}")]
     Dropped(VolumeError),
     /// The volume is lost to this engine for another reason.
-    #[error("the volume is lost to this engine: {0}. Acknowledged commits are safe; start the engine again")]
+    #[error("this engine lost access to the volume: {0}. Acknowledged commits are safe; start the engine again")]
     Lost(VolumeError),
 }
 
@@ -229,7 +229,7 @@ async fn keep_cache(
             Some(pool)
         }
         Err(why) => {
-            tracing::info!(why, "the replica's page cache cannot be kept: pages are read again");
+            tracing::info!(why, "the replica's page cache cannot be kept; pages will be read from storage again");
             None
         }
     }

@@ -58,7 +58,7 @@ impl TimeTravel {
     pub(crate) async fn at(&self, micros: u64) -> SqlResult<Arc<Database>> {
         let Some(archive) = &self.archive else {
             return Err(SqlError::unsupported("sextant.as_of on this engine")
-                .hint("Set `archive` in its configuration to that of the storage nodes."));
+                .hint("Set `archive` in the engine's configuration to the archive that the storage nodes use."));
         };
         let found = point_at(archive.clone(), self.meta.clone(), (self.of, self.name.clone()), micros).await;
         let Located { archive, of, about, lsn, .. } = found.map_err(unseen)?;
@@ -84,7 +84,7 @@ impl TimeTravel {
 }
 
 fn unseen(error: PointError) -> SqlError {
-    let message = "the database cannot be seen as it was then";
+    let message = "cannot read the database as of the requested time";
     match error {
         PointError::Future { .. } => {
             SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message).detail("That time is in the future.")

@@ -247,7 +247,7 @@ impl MetaClient {
         if let Err(error) = self.release(id, instance, grant.epoch).await {
             tracing::debug!(volume = %id, %error, "could not release the lease of a renamed volume; it will expire");
         }
-        Err(MetaError::refused(format!("the name \"{name}\" has gone to another volume; look it up again")))
+        Err(MetaError::refused(format!("the name \"{name}\" now refers to another volume; look it up again")))
     }
 
     /// Acquires the writer lease and the next volume epoch, which is durable before the reply. Fails with [`MetaError::LeaseHeld`]
@@ -497,7 +497,7 @@ impl MetaClient {
                     if leader.is_some() && redirects % 3 != 0 {
                         continue;
                     }
-                    format!("{addr} does not lead, and no leader is known")
+                    format!("{addr} is not the leader, and no leader is known")
                 }
                 Attempt::Answered(Err(MetaError::Unavailable { reason })) => {
                     self.pool.record_leader_hint(addr, None);
@@ -511,7 +511,7 @@ impl MetaClient {
             };
             if Instant::now() + pause >= deadline {
                 return Err(MetaError::unavailable(format!(
-                    "no answer within {} ms, last from {reason}",
+                    "no answer within {} ms; last attempt: {reason}",
                     self.deadline.as_millis()
                 )));
             }

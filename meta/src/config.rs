@@ -87,8 +87,8 @@ impl MetaConfig {
         }
         if (1..10).contains(&self.replace_after_s) {
             return wrong(format!(
-                "`replace_after_s` is {}; below 10 s every restart of a storage node would begin to move its copies. 0 \
-                 never does",
+                "`replace_after_s` is {}; below 10 s every restart of a storage node would start moving its copies. Set it to 0 \
+                 to disable automatic replacement",
                 self.replace_after_s
             ));
         }

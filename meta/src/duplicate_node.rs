@@ -65,7 +65,7 @@ impl DuplicateNodes {
         rival.at = now;
         if rival.beats < PROOF {
             return Err(MetaError::unavailable(format!(
-                "storage node {node} was heard at {recorded} {} ms ago; it can move to {addr} once it is silent there",
+                "storage node {node} sent a heartbeat from {recorded} {} ms ago; it can move to {addr} once those heartbeats stop",
                 silence.as_millis()
             )));
         }

@@ -19,7 +19,7 @@ pub enum MetaError {
         reason: String,
     },
     /// The request was sent to a member that is not the leader. [`crate::MetaClient`] redirects automatically.
-    #[error("this metadata member does not lead; ask {}", .leader.map_or("another one".to_owned(), |l| l.to_string()))]
+    #[error("this metadata member is not the leader; ask {}", .leader.map_or("another one".to_owned(), |l| l.to_string()))]
     NotLeader {
         /// The leader's address, if known.
         leader: Option<SocketAddr>,
@@ -44,7 +44,7 @@ pub enum MetaError {
     },
     /// The protection group's members have changed since the caller read them.
     #[error(
-        "the protection group's membership epoch is now {current}; nothing was changed. Look at its members again"
+        "the protection group's membership epoch is now {current}; nothing was changed. Read its current members and try again"
     )]
     StaleMembership {
         /// The current membership epoch.
@@ -76,14 +76,14 @@ pub enum MetaError {
     UnknownVolumeId { id: VolumeId },
     /// The volume was dropped. Its writer, if still running, must stop.
     #[error(
-        "volume {id} was dropped: nothing of it can be read or written any more, and its space is being freed"
+        "volume {id} was dropped: it can no longer be read or written, and its space is being freed"
     )]
     VolumeDropped { id: VolumeId },
     /// The storage node is not registered, and must register again.
     #[error("storage node {node} is not registered; register it first")]
     UnknownNode { node: NodeId },
     /// The request needs a feature level that some process in the cluster does not support yet: see [`crate::MetaClient::adopt`].
-    #[error("level {level} cannot be used yet: {who}. Nothing was changed")]
+    #[error("feature level {level} cannot be used yet: {who}. Nothing was changed")]
     NotKnownYet {
         /// The feature level that the request needs.
         level: Level,
@@ -98,7 +98,7 @@ pub enum MetaError {
     },
     /// This metadata process cannot continue: its disk failed, its data folder is damaged or belongs to another member or cluster,
     /// or its port is in use. Nothing that a quorum has stored is lost.
-    #[error("the metadata process stops: {reason}")]
+    #[error("the metadata process is stopping: {reason}")]
     Fatal {
         /// What happened, and what the operator should do.
         reason: String,

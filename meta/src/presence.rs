@@ -142,8 +142,8 @@ impl Presence {
             return Ok(());
         }
         Err(MetaError::refused(format!(
-            "this cluster uses level {used} of the protocol and of stored data, and this process's build knows level \
-             {level}; nothing was changed. Start it with a build as new as the other processes'"
+            "this cluster uses level {used} of the protocol and data format, but this process's build only knows level \
+             {level}; nothing was changed. Upgrade it to the build that the other processes run"
         )))
     }
 

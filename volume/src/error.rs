@@ -20,7 +20,7 @@ pub enum VolumeError {
     },
     /// The volume was dropped. This instance must stop.
     #[error(
-        "volume {volume} was dropped: nothing of it can be read or written any more; this writer must stop"
+        "volume {volume} was dropped: it can no longer be read or written; this writer must stop"
     )]
     Dropped {
         /// The dropped volume's ID. A new volume with the same name has a different ID.
@@ -28,8 +28,8 @@ pub enum VolumeError {
     },
     /// The volume exists with other segment kinds than were requested. Nothing was changed.
     #[error(
-        "volume \"{volume}\" was made with segments \"{made}\", not \"{wanted}\"; that is chosen once, when a volume is made. \
-         Leave the choice out, or make a volume of another name"
+        "volume \"{volume}\" was made with segments \"{made}\", not \"{wanted}\"; this cannot be changed after a volume is created. \
+         Omit the option, or create a volume with another name"
     )]
     OtherSegments {
         /// The volume's name.

@@ -81,21 +81,21 @@ pub(crate) static METRICS: LazyLock<Metrics> = LazyLock::new(|| {
         writes: by_node("sextant_volume_writes_total", "Vectored socket writes, by node"),
         acks: by_node("sextant_volume_acks_total", "Append acknowledgements, by node"),
         resends: by_node("sextant_volume_resends_total", "Batches sent again, by node"),
-        reconnects: by_node("sextant_volume_reconnects_total", "Connections made again, by node"),
+        reconnects: by_node("sextant_volume_reconnects_total", "Reconnections, by node"),
         vdl_distance: gauge("sextant_volume_vdl_distance_bytes", "Next LSN minus volume durable LSN"),
         epoch: gauge("sextant_volume_epoch", "Volume epoch under which this engine writes"),
         lease_age: register_gauge!(
             "sextant_volume_lease_age_seconds",
-            "Since the writer last asked for its lease and got it, as it sees that itself"
+            "Time since the writer's last successful lease request, as measured by the writer"
         )
         .expect("the name is registered once"),
         commits_waiting: gauge(
             "sextant_volume_commits_waiting",
-            "Commits that wait to become durable, as of the last look",
+            "Commits waiting to become durable, at the last sample",
         ),
         oldest_commit_wait: register_gauge!(
             "sextant_volume_oldest_commit_wait_seconds",
-            "How long the oldest of these commits has waited; 0 when none waits"
+            "How long the oldest commit has waited to become durable; 0 when none waits"
         )
         .expect("the name is registered once"),
         live_copies: by_group(
@@ -104,11 +104,11 @@ pub(crate) static METRICS: LazyLock<Metrics> = LazyLock::new(|| {
         ),
         writable: by_group(
             "sextant_volume_group_writable",
-            "1 while enough copies of a protection group take log for commits to be answered, else 0",
+            "1 while enough copies of a protection group accept log writes for commits to be acknowledged, else 0",
         ),
         commit_wait: register_histogram!(histogram_opts!(
             "sextant_volume_commit_wait_seconds",
-            "Time from asking for durability of an LSN to having it",
+            "Time spent waiting for an LSN to become durable",
             buckets
         ))
         .expect("the name is registered once"),

@@ -183,7 +183,7 @@ impl Volume {
             Ok(Err(error)) => {
                 tracing::warn!(%error, "closed the volume although some log could not be made durable")
             }
-            Err(_) => tracing::warn!(%last, vdl = %self.vdl(), "closed before everything was durable"),
+            Err(_) => tracing::warn!(%last, vdl = %self.vdl(), "closed the volume before all log was durable"),
         }
         let (reply, done) = oneshot::channel();
         if self.commands.send(Command::Close { reply }).is_ok() {
@@ -296,14 +296,14 @@ impl Opener {
             };
             // A rewind has moved the name to another volume. The caller retries with that volume.
             if grant.volume.name != driver.setup.name {
-                return Err(VolumeError::Meta("the volume's name has gone to another volume".to_owned()));
+                return Err(VolumeError::Meta("the volume's name now refers to another volume".to_owned()));
             }
             let (granted, epoch, follows) = (host.now(), grant.epoch, grant.volume.region.follows.clone());
-            tracing::info!(volume = %driver.setup.name, %epoch, "opening under a new epoch");
+            tracing::info!(volume = %driver.setup.name, %epoch, "opening the volume under a new epoch");
             driver.begin_epoch(&grant, asked);
             match driver.recover(deadline, PROGRESS_PATIENCE.min(self.deadline)).await? {
                 Attempt::Again => {
-                    tracing::warn!(volume = %driver.setup.name, "opening again under another epoch");
+                    tracing::warn!(volume = %driver.setup.name, "retrying to open the volume under another epoch");
                     driver.notify_renewer(true);
                 }
                 Attempt::Done { vdl } => {

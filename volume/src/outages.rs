@@ -83,7 +83,7 @@ impl Outages {
                 if let Some(Outage { since, logged: true }) = self.groups.remove(&pg) {
                     let lasted = now.saturating_sub(since).as_secs();
                     lines.push(OutageMessage::Info(format!(
-                        "protection group {pg} can be written again after {lasted} s; commits are answered"
+                        "protection group {pg} can be written again after {lasted} s; commits are acknowledged again"
                     )));
                 }
                 continue;
@@ -128,7 +128,7 @@ impl Outages {
             {
                 let writes = match blocked {
                     0 => "writes go on with the other copies".to_owned(),
-                    _ => format!("commits to {blocked} of {missing} protection groups there wait"),
+                    _ => format!("commits to {blocked} of {missing} protection groups on that node are blocked"),
                 };
                 lines.push(OutageMessage::Warning(format!(
                     "{} takes no log{}: {writes}",

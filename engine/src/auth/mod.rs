@@ -206,7 +206,7 @@ impl Authenticator {
             }
         }
         if asked && self.files == Files::default() {
-            tracing::warn!("SIGHUP changes nothing: there are no rules and no certificate to read again");
+            tracing::warn!("SIGHUP changes nothing: no authentication rules or certificate are configured to reload");
         }
         now
     }

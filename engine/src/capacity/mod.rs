@@ -235,7 +235,7 @@ impl Capacity {
         if let Some(cgroup) = &*self.cgroup.lock()
             && let Err(error) = cgroup.allow(processors)
         {
-            tracing::debug!(%error, "the control group cannot be changed");
+            tracing::debug!(%error, "could not update the cgroup's CPU limit");
         }
         *applied = (frames_left == 0).then_some(planned);
     }

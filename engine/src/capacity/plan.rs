@@ -183,7 +183,7 @@ impl Plan {
         let allowed = self.current_size.processors;
         let is_wanted = used.processors >= BUSY * allowed || used.waiting >= WAITING;
         if is_wanted && allowed < *self.bounds.processors.end() {
-            let why = format!("{:.2} were used, and {:.2} threads waited", used.processors, used.waiting);
+            let why = format!("{:.2} processors were used, and {:.2} threads waited", used.processors, used.waiting);
             return Some((2.0 * allowed, why));
         }
         if allowed < self.least.processors {
@@ -195,7 +195,7 @@ impl Plan {
         }
         let less = (allowed - allowed / PART as f64).max(least);
         Some(match self.busiest < BUSY * less {
-            true => (less, format!("{:.2} were used at the most in the last minute", self.busiest)),
+            true => (less, format!("at most {:.2} processors were used in the last minute", self.busiest)),
             false => (allowed, String::new()),
         })
     }

@@ -48,7 +48,7 @@ fn decode(bytes: &[u8], (cluster, volume): Identity) -> Result<Vec<PageId>, Stri
         return Err("it is no list of pages".to_owned());
     };
     if head[7] != FORMAT {
-        return Err("another version of Sextant has written it".to_owned());
+        return Err("the file was written by another version of Sextant".to_owned());
     }
     let Some((pages, sum)) = rest.split_last_chunk::<TAIL>() else {
         return Err("its end is missing".to_owned());
@@ -104,7 +104,7 @@ fn is_free(path: &Path) -> std::io::Result<bool> {
 /// Replaces the list atomically, so that another process using the same file does no harm.
 pub(super) fn write(path: &Path, identity: Identity, pages: &[PageId]) -> std::io::Result<()> {
     if !is_free(path)? {
-        return Err(std::io::Error::new(ErrorKind::AlreadyExists, "there is something else in its place"));
+        return Err(std::io::Error::new(ErrorKind::AlreadyExists, "the path exists and is not a page list"));
     }
     let pages = &pages[..pages.len().min(PAGES_MAX)];
     let making = path.with_extension(format!("{}.new", std::process::id()));

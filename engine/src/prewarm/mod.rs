@@ -129,7 +129,7 @@ impl Prewarmer {
             && !self.said.swap(true, Relaxed)
         {
             let file = self.file.display();
-            tracing::warn!(%file, %error, "the list of cached pages cannot be written: after a restart the cache begins empty");
+            tracing::warn!(%file, %error, "the list of cached pages cannot be written: the cache will be empty after a restart");
         }
     }
 

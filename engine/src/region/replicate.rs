@@ -60,7 +60,7 @@ pub(super) async fn run(
         return Ok(Next::Serve);
     };
     let (id, epoch) = (feed.identity().1, opened.epoch);
-    tracing::info!(volume = config.volume, follows = upstream.name, cluster = %upstream.cluster, "the volume follows one in another region");
+    tracing::info!(volume = config.volume, follows = upstream.name, cluster = %upstream.cluster, "this volume follows a volume in another region");
     // The last catalog change is unknown, so report it as the current end of the log.
     let end = volume.vdl();
     volume.relay(Durable { vdl: end, catalog: end, at: now_micros() });
@@ -100,7 +100,7 @@ impl RegionFollower<'_> {
                     }
                 }
                 Some(Upstream { begins: Some(begins), .. }) if self.volume.vdl() < begins => {
-                    let why = "it cannot be promoted before all pages are copied".to_owned();
+                    let why = "the volume cannot be promoted before all pages are copied".to_owned();
                     self.shown.problem(Some(why));
                 }
                 Some(_) => return Stop::Ends,
@@ -229,7 +229,7 @@ impl RegionFollower<'_> {
         }
         if self.volume.last() != begins {
             let end = self.volume.last();
-            return Ok(Err(format!("the archive has pages up to LSN {end}, and not up to {begins}")));
+            return Ok(Err(format!("the archive has pages up to LSN {end}, but they are needed up to {begins}")));
         }
         tracing::info!(pages = count, seconds = began.elapsed().as_secs(), "all pages are copied");
         Ok(Ok(()))
@@ -256,7 +256,7 @@ impl RegionFollower<'_> {
                     self.shown.state("has gone another way");
                     self.shown.problem(Some(format!(
                         "{} bytes of log were written here after the point at which the other region was promoted, LSN {}. To follow, \
-                         this volume begins anew: `sextant region follow {} --anew ...` keeps what it has under another name",
+                         recreate this volume with `sextant region follow {} --anew ...`, which keeps its current data under another name",
                         end.since(left.lsn),
                         left.lsn,
                         self.config.volume
@@ -280,11 +280,11 @@ impl RegionFollower<'_> {
 
     async fn other_volume(&self) -> Result<VolumeInfo, String> {
         let info = self.other.volume(&self.upstream.name).await;
-        let info = info.map_err(|error| format!("the other region's metadata: {error}"))?;
+        let info = info.map_err(|error| format!("could not query the other region's metadata: {error}"))?;
         match info.id == self.upstream.volume {
             true => Ok(info),
             false => Err(format!(
-                "in the other region the name \"{}\" has gone to another volume. To follow that, begin anew",
+                "in the other region the name \"{}\" now refers to another volume. To follow that volume, run `sextant region follow` with --anew",
                 self.upstream.name
             )),
         }
@@ -292,7 +292,7 @@ impl RegionFollower<'_> {
 
     async fn connect(&self) -> Result<(Link, WriteHalf, Welcome), String> {
         let info = self.other_volume().await?;
-        let Some(writer) = info.writer else { return Err("nobody writes the other region's volume".into()) };
+        let Some(writer) = info.writer else { return Err("the other region's volume has no writer".into()) };
         let follow = Follow {
             cluster: self.upstream.cluster,
             volume: self.upstream.volume,
@@ -395,10 +395,10 @@ impl RegionFollower<'_> {
                 Err(error @ VolumeHistoryError::LogGone { .. }) => {
                     let name = &self.config.volume;
                     return Ok(Err(format!(
-                        "{error}. This volume has to begin anew: `sextant region follow {name} --anew ...`"
+                        "{error}. This volume must be recreated: `sextant region follow {name} --anew ...`"
                     )));
                 }
-                Err(error) => return Ok(Err(format!("the other region's archive: {error}"))),
+                Err(error) => return Ok(Err(format!("could not read the other region's archive: {error}"))),
             };
             let Some(last) = log.last().map(|record| record.lsn) else { return Ok(Ok(())) };
             // The catalog may have changed anywhere in it.

@@ -162,7 +162,7 @@ impl ReplicaTask {
                 let http = writer.http.clone();
                 Ok((info, http))
             }
-            _ => Err("no other engine writes the volume".to_owned()),
+            _ => Err("no other engine is the volume's writer".to_owned()),
         }
     }
 
@@ -290,17 +290,17 @@ impl ReplicaTask {
             match found.and_then(|found| replay.accept(&found.1).map(|()| found)) {
                 // The new volume's LSNs might continue where this cache ends, but they describe different pages.
                 Ok((.., info)) if info.id != volume => {
-                    return Err("the volume's name has gone to another volume".to_owned());
+                    return Err("the volume's name now refers to another volume".to_owned());
                 }
                 Ok((following, welcome, _)) if welcome.goes_on => {
                     serving.make_void(welcome.void);
                     replay.resume(welcome);
-                    tracing::info!("the writer is found again; the cache is kept");
+                    tracing::info!("reconnected to the writer; the cache is kept");
                     return Ok(following);
                 }
-                Ok(_) => return Err("the writer no longer has the log that comes next".to_owned()),
+                Ok(_) => return Err("the writer no longer has the log that this replica needs next".to_owned()),
                 Err(why) if since.elapsed() > ALONE => return Err(why),
-                Err(why) => tracing::debug!(why, "the writer is not found yet"),
+                Err(why) => tracing::debug!(why, "cannot reach the writer yet"),
             }
             sleep(PAUSE / 4).await;
         }

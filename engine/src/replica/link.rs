@@ -55,7 +55,7 @@ impl Link {
         write.write_all(&out).await.map_err(|error| error.to_string())?;
         match link.next().await? {
             ToReplica::Welcome(welcome) => Ok((link, write, welcome)),
-            _ => Err("it does not say where the log begins".to_owned()),
+            _ => Err("its handshake reply did not include the log's start position".to_owned()),
         }
     }
 
@@ -70,16 +70,16 @@ impl Link {
                 let head = String::from_utf8_lossy(&head).into_owned();
                 let status = head.lines().next().unwrap_or_default();
                 return Err(match status.split(' ').nth(1) {
-                    Some("404") => "its build is too old to be followed".to_owned(),
+                    Some("404") => "its build is too old to support replication".to_owned(),
                     Some("401" | "403") => {
-                        "it wants its http_token, or a certificate of the cluster (tls_dir): this engine needs the same"
+                        "authentication failed: this engine needs the same http_token, or a certificate of the cluster (tls_dir)"
                             .to_owned()
                     }
                     _ => format!("it answered \"{status}\""),
                 });
             }
             if self.buffer.len() > HEAD_MAX {
-                return Err("its answer is not HTTP".to_owned());
+                return Err("its response is not valid HTTP".to_owned());
             }
             self.fill().await?;
         }
@@ -87,7 +87,7 @@ impl Link {
 
     async fn fill(&mut self) -> Result<(), String> {
         match timeout(SILENCE, self.read.read_buf(&mut self.buffer)).await {
-            Ok(Ok(0)) => Err("it closed the connection".to_owned()),
+            Ok(Ok(0)) => Err("the writer closed the connection".to_owned()),
             Ok(Ok(_)) => Ok(()),
             Ok(Err(error)) => Err(error.to_string()),
             Err(_) => Err(format!("it was silent for {SILENCE:?}")),

@@ -45,7 +45,7 @@ impl Replay {
     /// Rejects a writer with an older epoch, which has been replaced but does not know it yet.
     pub(super) fn accept(&self, welcome: &Welcome) -> Result<(), String> {
         match welcome.epoch < self.welcome.epoch {
-            true => Err("an engine that was replaced answers as the writer".to_owned()),
+            true => Err("the engine that answered is a former writer with an outdated epoch".to_owned()),
             false => Ok(()),
         }
     }
@@ -90,7 +90,7 @@ impl Replay {
     ) -> Result<Arc<BufferPool>, String> {
         let Replay { volume, mut order, mut pool, store: followed, .. } = self;
         if store.feed().is_some_and(|feed| feed.identity().1 != volume) {
-            return Err("the volume's name has gone to another volume".to_owned());
+            return Err("the volume's name now refers to another volume".to_owned());
         }
         order.cut(vdl);
         pool.replay(&followed, &mut order, vdl).map_err(|error| error.to_string())?;

@@ -210,7 +210,7 @@ impl Replication for ReplicationSource {
     }
 
     fn adopt_collations(&self) -> BoxFuture<'_, SqlResult<()>> {
-        Box::pin(self.adopt(Feature::Collations, "order text by the rules of languages"))
+        Box::pin(self.adopt(Feature::Collations, "use language-specific collations"))
     }
 
     fn adopt_large_objects(&self) -> BoxFuture<'_, SqlResult<()>> {
@@ -234,10 +234,10 @@ async fn upgrade(
     let peer = caller.addr;
     let asked = request.headers().get(header::UPGRADE).is_some_and(|wanted| wanted == PROTOCOL);
     if !asked {
-        return (StatusCode::UPGRADE_REQUIRED, "this is for replicas").into_response();
+        return (StatusCode::UPGRADE_REQUIRED, "this endpoint accepts only replication connections").into_response();
     }
     let Some(source) = probe.source() else {
-        return (StatusCode::SERVICE_UNAVAILABLE, "this engine does not write the volume").into_response();
+        return (StatusCode::SERVICE_UNAVAILABLE, "this engine is not the volume's writer").into_response();
     };
     let upgraded = hyper::upgrade::on(&mut request);
     tokio::spawn(async move {
@@ -267,7 +267,7 @@ async fn feed_one(
         Ok((connection, welcome)) => connection.run((read, buffer), write, (welcome, follower)).await,
         Err(why) => why,
     };
-    tracing::info!(replica = follow.instance, %peer, why = ended, "a replica no longer follows");
+    tracing::info!(replica = follow.instance, %peer, why = ended, "a replica disconnected");
 }
 
 /// The writer's connection to one replica.
@@ -293,7 +293,7 @@ impl<'a> Connection<'a> {
         peer: SocketAddr,
     ) -> Result<(Connection<'a>, Welcome), String> {
         if (follow.cluster, follow.volume) != source.feed.identity() {
-            return Err("it belongs to another cluster or wants another volume".to_owned());
+            return Err("the replica belongs to another cluster or requested another volume".to_owned());
         }
         let floor = if welcome.goes_on { follow.floor } else { welcome.begins };
         let (joined, void) = source.followers.join(floor);
@@ -333,7 +333,7 @@ impl<'a> Connection<'a> {
             loop {
                 let progress = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
                     Ok(Ok(ToWriter::Progress(progress))) => progress,
-                    Ok(Ok(_)) => break "it introduced itself twice".to_owned(),
+                    Ok(Ok(_)) => break "the replica sent its handshake twice".to_owned(),
                     Ok(Err(why)) => break why,
                     Err(_) => break format!("it was silent for {SILENCE:?}"),
                 };
@@ -390,7 +390,7 @@ impl<'a> Connection<'a> {
             }
             out.clear();
             if follower.is_over() {
-                return "this engine does not write the volume any more".to_owned();
+                return "this engine is no longer the volume's writer".to_owned();
             }
             if !more && timeout(ALIVE, follower.moved()).await.is_err() {
                 follower.alive(now_micros()).encode(&mut out);
@@ -424,7 +424,7 @@ async fn next(read: &mut (impl AsyncRead + Unpin), buffer: &mut BytesMut) -> Res
             }
         }
         match read.read_buf(buffer).await {
-            Ok(0) => return Err("it closed the connection".to_owned()),
+            Ok(0) => return Err("the replica closed the connection".to_owned()),
             Ok(_) => {}
             Err(error) => return Err(error.to_string()),
         }

@@ -122,7 +122,7 @@ pub(crate) fn route(probe: Probe) -> Router {
 async fn newest(State(probe): State<Probe>) -> Response {
     let told = match probe.source() {
         Some(source) => source.newest().await.map_err(|error| error.to_string()),
-        None => Err("it does not write the volume".to_owned()),
+        None => Err("the engine is not the volume's writer".to_owned()),
     };
     let (status, said) = match told {
         Ok(lsn) => (StatusCode::OK, serde_json::json!({ "newest": lsn.0 })),

@@ -40,7 +40,7 @@ struct Arrival {
 /// Serves one client until it disconnects or is terminated.
 pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<Server>) {
     if let Err(error) = stream.set_nodelay(true) {
-        tracing::debug!(%peer, "cannot switch Nagle's algorithm off: {error}");
+        tracing::debug!(%peer, "could not set TCP_NODELAY: {error}");
     }
     let here = stream.local_addr().ok();
     let Some(from) = client_address(&mut stream, peer, &server).await else {
@@ -53,7 +53,7 @@ pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<S
     let opening = startup::read(&mut wire, peer, &server.registry, &server.door);
     let outcome = match tokio::time::timeout(server.limits.startup, opening).await {
         Err(_late) => {
-            tracing::debug!(%peer, "no startup packet in time");
+            tracing::debug!(%peer, "timed out waiting for the startup packet");
             "late"
         }
         Ok(Ok(Opening::Gone)) => "gone",
@@ -91,7 +91,7 @@ async fn client_address(stream: &mut TcpStream, peer: SocketAddr, server: &Serve
 
 /// Refuses a client because the engine is out of file descriptors. This blocks the accept loop, so it has a short timeout.
 pub(super) async fn refuse(stream: TcpStream, peer: SocketAddr) {
-    let message = "the engine may open no more files and connections; raise its limit (ulimit -n)";
+    let message = "the engine has run out of file descriptors; raise its limit (ulimit -n)";
     tracing::warn!(%peer, "a client was refused: {message}");
     let told = async {
         // Closing a socket with unread data would reset the connection and discard the error message.
@@ -118,7 +118,7 @@ async fn log_in(
         server.door.authenticate(&mut wire, claim, &server.database),
     );
     let late = |_| {
-        tracing::warn!(%peer, user = ?claim.user, "login failed: it took too long");
+        tracing::warn!(%peer, user = ?claim.user, "login failed: authentication timed out");
         let message = "canceling authentication due to timeout";
         Err(Failure::Fatal(SqlError::new(sqlstate::QUERY_CANCELED, message)))
     };

@@ -158,7 +158,7 @@ impl Server {
                 Ok(Accepted::TooMany(stream, peer)) => connection::refuse(stream, peer).await,
                 Ok(Accepted::Connection(stream, peer)) => {
                     let Ok(permit) = Arc::clone(&self.places).try_acquire_owned() else {
-                        tracing::debug!(%peer, "dropped: too many connections");
+                        tracing::debug!(%peer, "connection dropped: too many connections");
                         continue;
                     };
                     self.came.fetch_add(1, Relaxed);
@@ -221,8 +221,8 @@ impl Server {
             let open = self.is_open_to_all();
             if let Some(why) = open.as_ref().filter(|_| open != said) {
                 tracing::warn!(
-                    "{why}. Whoever gets there can read and change all data. Give the superuser a password (ALTER ROLE postgres \
-                     PASSWORD '...'), or listen on 127.0.0.1: docs/security.md"
+                    "{why}. Anyone who can connect can read and change all data. Give the superuser a password (ALTER ROLE postgres \
+                     PASSWORD '...'), or listen on 127.0.0.1. See docs/security.md"
                 );
             }
             said = open;

@@ -58,7 +58,7 @@ pub(super) async fn read(
         };
         match decode(&packet).map_err(|error| fatal(codes::PROTOCOL_VIOLATION, error.to_string()))? {
             Startup::Ssl | Startup::Gss if wire.is_encrypted() => {
-                return Err(fatal(codes::PROTOCOL_VIOLATION, "the connection is encrypted already"));
+                return Err(fatal(codes::PROTOCOL_VIOLATION, "the connection is already encrypted"));
             }
             Startup::Ssl if door.tls().is_some() => {
                 answer_in_clear(wire, b"S").await?;
@@ -125,7 +125,7 @@ fn parse_parameters(minor: u16, parameters: Vec<(String, String)>) -> Result<Par
             "replication" if !matches!(value.as_str(), "false" | "off" | "no" | "0") => {
                 return Err(fatal(
                     sqlstate::FEATURE_NOT_SUPPORTED,
-                    "the replication protocol is not offered",
+                    "the replication protocol is not supported",
                 ));
             }
             "replication" => {}

@@ -98,6 +98,6 @@ fn too_late(after: Lsn, visible: Lsn) -> SqlError {
         sqlstate::QUERY_CANCELED,
         format!("canceling statement because the commit at {after} is not visible here in time"),
     )
-    .detail(format!("This engine shows what was committed up to {visible}."))
+    .detail(format!("Commits up to {visible} are visible on this engine."))
     .hint("Read from the writer, or raise statement_timeout.")
 }

@@ -216,7 +216,7 @@ fn timed_out() -> SqlError {
 fn unknown_outcome(why: &SqlError) -> SqlError {
     SqlError::new(
         codes::TRANSACTION_RESOLUTION_UNKNOWN,
-        format!("{} while a commit was on its way to storage: its outcome is unknown", why.message),
+        format!("{} while a commit was being written to storage: its outcome is unknown", why.message),
     )
     .hint("The transaction may have been committed. Check before you repeat it.")
 }

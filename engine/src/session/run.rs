@@ -225,7 +225,7 @@ impl Session {
             Progress::Ready(parameters) => Box::new(self.start(&plan, portal.kind(), parameters)?),
             Progress::Running(running) => running,
             Progress::Cursor(_) => {
-                return Err(SqlError::internal("a cursor that is run as a statement").into());
+                return Err(SqlError::internal("cannot run a cursor as a statement").into());
             }
             Progress::Done => return finished(portal).map(PortalOutcome::Done).map_err(Failure::Sql),
         };
@@ -327,7 +327,7 @@ fn finished(portal: &Portal) -> SqlResult<Tag> {
 }
 
 fn no_transaction() -> SqlError {
-    SqlError::internal("a statement without plan or transaction")
+    SqlError::internal("the statement has no plan or no transaction")
 }
 
 fn read_only(name: &str) -> SqlError {

@@ -24,7 +24,7 @@ impl Session {
     pub(super) fn set_savepoint(&mut self, name: &str) -> SqlResult<()> {
         self.need_block("SAVEPOINT")?;
         let Some(txn) = self.block.txn.as_mut() else {
-            return Err(SqlError::internal("an open block without a transaction"));
+            return Err(SqlError::internal("the open transaction block has no transaction"));
         };
         let number = txn.set_savepoint();
         debug_assert_eq!(number, self.block.savepoints.len(), "names and savepoints go together");

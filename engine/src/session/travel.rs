@@ -93,10 +93,10 @@ impl Session {
         let Datum::TimestampTz(micros) =
             sextant_values::decode_text(time, SqlType::TIMESTAMPTZ, &formatting)?
         else {
-            return Err(SqlError::internal("a timestamp is something else"));
+            return Err(SqlError::internal("parsing a timestamp returned a value of another type"));
         };
         u64::try_from(micros.saturating_add(EPOCH * 1_000_000)).map_err(|_| {
-            SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("there is no history of {time}"))
+            SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("no history is available for {time}"))
         })
     }
 }

@@ -155,7 +155,7 @@ impl Session {
                 self.import_snapshot(name)?;
                 Ok("SET")
             }
-            _ => Err(SqlError::internal("not a statement about the transaction block").into()),
+            _ => Err(SqlError::internal("expected a transaction control statement").into()),
         }
     }
 
@@ -330,7 +330,7 @@ impl Session {
         match self.run_planned(&mut portal, 0, wire).await? {
             PortalOutcome::Done(tag) => Ok(tag),
             PortalOutcome::Suspended => {
-                Err(SqlError::internal("a portal without limit was suspended").into())
+                Err(SqlError::internal("a portal without a row limit was suspended").into())
             }
         }
     }

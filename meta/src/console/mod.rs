@@ -75,7 +75,7 @@ async fn state(
     }
     let mut last = console.last.lock().await;
     if let Some((at, text)) = last.as_ref().filter(|(at, _)| at.elapsed() < FRESH) {
-        tracing::trace!(age = ?at.elapsed(), "the console's last answer is fresh");
+        tracing::trace!(age = ?at.elapsed(), "serving the console's cached response");
         return json(StatusCode::OK, text.to_string());
     }
     match gather::gather(&console.client, console.access.token()).await {
@@ -87,7 +87,7 @@ async fn state(
         Err(error) => failed(
             StatusCode::SERVICE_UNAVAILABLE,
             format!(
-                "The metadata group does not answer, so an open volume goes on and no other is opened: {error}"
+                "The metadata group does not answer. Open volumes keep working, but no other volume can be opened: {error}"
             ),
         ),
     }

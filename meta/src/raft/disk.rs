@@ -137,7 +137,7 @@ impl Disk {
     /// Queues a write; `done` runs once it is durable or has failed.
     pub(super) fn submit(&self, write: Write, done: impl FnOnce(io::Result<()>) + Send + 'static) {
         if let Err(mpsc::SendError((_, done))) = self.jobs.send((write, Box::new(done))) {
-            done(Err(io::Error::other("the disk thread is gone")));
+            done(Err(io::Error::other("the disk I/O thread has exited")));
         }
     }
 
@@ -146,7 +146,7 @@ impl Disk {
         let (done, durable) = oneshot::channel();
         // The receiver is gone only if the caller was cancelled. The write is still performed in order.
         self.submit(write, move |result| drop(done.send(result)));
-        async { durable.await.map_err(|_| io::Error::other("the disk thread is gone"))? }
+        async { durable.await.map_err(|_| io::Error::other("the disk I/O thread has exited"))? }
     }
 
     /// Returns a watch channel that receives the error once a write has failed.
@@ -197,8 +197,8 @@ fn open<T: DeserializeOwned>(key: &[u8], what: &str, stored: &[u8]) -> io::Resul
         io::Error::new(
             io::ErrorKind::InvalidData,
             format!(
-                "{what} on disk is damaged ({how}). The group goes on without this member; replace it by a new member \
-                 with a new id and an empty folder, never this id with an empty folder"
+                "{what} on disk is damaged ({how}). The group continues without this member; replace it by a new member \
+                 with a new id and an empty folder. Never reuse this id with an empty folder"
             ),
         )
     };

@@ -240,7 +240,7 @@ impl Group {
         loop {
             if let Some(reason) = failed.borrow_and_update().clone() {
                 return MetaError::fatal(format!(
-                    "a write to the metadata file failed: {reason}. What a quorum confirmed is safe with the other members; \
+                    "a write to the metadata file failed: {reason}. Committed changes are safe on the other members; \
                      check the disk, then start this member again"
                 ));
             }
@@ -248,7 +248,7 @@ impl Group {
                 return MetaError::fatal(format!("Raft stopped: {fatal}"));
             }
             tokio::select! {
-                changed = failed.changed() => if changed.is_err() { return MetaError::fatal("the disk thread is gone") },
+                changed = failed.changed() => if changed.is_err() { return MetaError::fatal("the disk I/O thread has exited") },
                 changed = watch.changed() => if changed.is_err() { return MetaError::fatal("Raft stopped") },
             }
         }
@@ -322,7 +322,7 @@ impl Group {
         bulk: Vec<u8>,
     ) -> Result<openraft::raft::SnapshotResponse<Types>, String> {
         if bulk.len() != end.bytes {
-            return Err(format!("a snapshot of {} bytes came as {}", end.bytes, bulk.len()));
+            return Err(format!("expected a snapshot of {} bytes, but received {}", end.bytes, bulk.len()));
         }
         // Validate the snapshot before Raft sees it, so that an unreadable snapshot never becomes this member's state.
         serde_json::from_slice::<crate::state::MetaState>(&bulk).map_err(|error| error.to_string())?;

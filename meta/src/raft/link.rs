@@ -76,7 +76,7 @@ impl Link {
     async fn send(&mut self) -> Result<(), String> {
         while !self.unsent.is_empty() {
             match self.writer.write(&self.unsent).await.map_err(|error| error.to_string())? {
-                0 => return Err("the peer takes no more bytes".to_owned()),
+                0 => return Err("the peer no longer accepts data on this connection".to_owned()),
                 written => self.unsent.advance(written),
             }
         }

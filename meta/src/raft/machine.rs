@@ -105,7 +105,7 @@ impl Machine {
         let written = {
             let mut stored = self.stored.lock().unwrap_or_else(PoisonError::into_inner);
             if snapshot.meta.last_log_id < *stored {
-                tracing::debug!(end = ?snapshot.meta.last_log_id, newest = ?*stored, "an older snapshot is not stored");
+                tracing::debug!(end = ?snapshot.meta.last_log_id, newest = ?*stored, "skipping a snapshot that is older than the stored one");
                 return Ok(());
             }
             *stored = snapshot.meta.last_log_id;

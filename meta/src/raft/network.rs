@@ -190,7 +190,7 @@ impl Peer {
         if let Some(known) = known.filter(|known| *known < used) {
             let reason = too_old(known, used);
             if self.refused.as_ref() != Some(&reason) {
-                tracing::warn!(peer = self.to, addr = ?self.addr, %reason, "a metadata peer is sent nothing");
+                tracing::warn!(peer = self.to, addr = ?self.addr, %reason, "not sending messages to a metadata peer");
                 self.refused = Some(reason.clone());
             }
             return Err(Failure::Unreachable(reason));

@@ -37,7 +37,7 @@ impl Store {
             Some(FORMAT | FORMAT_WITH_LEVEL) if disk.level() <= Level::OURS => {}
             Some(FORMAT | FORMAT_WITH_LEVEL) => {
                 return Err(MetaError::fatal(format!(
-                    "the metadata file holds what a build of level {} wrote, and this build knows level {}; use a newer one",
+                    "the metadata file was written by a build of level {}, but this build knows level {}; use a newer one",
                     disk.level(),
                     Level::OURS
                 )));

@@ -60,14 +60,14 @@ pub(super) struct SnapshotEnd {
 /// The reason why a member rejected an RPC.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub(super) enum Refusal {
-    #[error("it belongs to cluster {ours}, and the sender to {theirs}")]
+    #[error("the receiver belongs to cluster {ours}, but the sender belongs to {theirs}")]
     WrongCluster { ours: ClusterId, theirs: ClusterId },
-    #[error("it is member {ours}, and the message is for {meant}")]
+    #[error("the receiver is member {ours}, but the message is for {meant}")]
     WrongMember { ours: u64, meant: u64 },
-    #[error("the message makes no sense: {0}")]
+    #[error("the message is malformed: {0}")]
     Malformed(String),
-    #[error("it is starting")]
+    #[error("the receiver is starting")]
     Starting,
-    #[error("its Raft has stopped: {0}")]
+    #[error("Raft has stopped on the receiver: {0}")]
     Stopped(String),
 }

@@ -32,8 +32,8 @@ impl Member {
         let found = self.find_itself(id, own).await;
         self.looks_for_itself.store(false, Ordering::Relaxed);
         if !found? {
-            tracing::warn!(listen = %self.config.listen, entry = %own, "no process answers where `peers` says that this member is \
-                reached; if the others cannot reach it either, it takes no part in the group");
+            tracing::warn!(listen = %self.config.listen, entry = %own, "no process answers at this member's address in \
+                `peers`; if the other members cannot reach it either, it takes no part in the group");
         }
         Ok(())
     }
@@ -48,7 +48,7 @@ impl Member {
         for (addr, hello) in self.hello_all(elsewhere.chain([own]).collect()).await {
             if hello.id != id {
                 return Err(MetaError::fatal(format!(
-                    "`peers` says that member {id} answers at {addr}, where member {} does; correct `peers`",
+                    "`peers` says that member {id} answers at {addr}, but member {} answers there; correct `peers`",
                     hello.id
                 )));
             }
@@ -107,7 +107,7 @@ impl Member {
             ));
         }
         Some(format!(
-            "no other member has reached this one for {} s, so it takes no part in the group: they are away, or do not find it. \
+            "no other member has reached this one for {} s, so it takes no part in the group: they are down or cannot reach its address. \
              `peers` says that it is at {}, and it listens on {}",
             silence.as_secs(),
             self.own_address(),

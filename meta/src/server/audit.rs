@@ -31,7 +31,7 @@ impl Member {
         }
         let first = self.new_audit_record(("the audit trail begins", String::new()), "done".to_owned());
         if let Err(error) = group.propose(Command::Audit { records: vec![first] }).await {
-            tracing::debug!(%error, "the audit trail cannot begin now");
+            tracing::debug!(%error, "could not start the audit trail yet");
         }
     }
 

@@ -215,7 +215,7 @@ impl Member {
         let nothing = "nothing was changed";
         let to = match to {
             Some(name) if Some(&name) == from.as_ref() => {
-                return Err(MetaError::refused(format!("{name} writes the volume already; {nothing}")));
+                return Err(MetaError::refused(format!("{name} is already the volume's writer; {nothing}")));
             }
             Some(name) if waiting.contains(&name) => name,
             Some(name) => {
@@ -253,7 +253,7 @@ impl Member {
     ) -> Result<Option<String>> {
         match self.promotions().wish(id, epoch, self.now()) {
             SwitchoverRequest::Force(name) => Err(MetaError::refused(format!(
-                "an operator has {name} take the volume over; this writer's lease is renewed no more"
+                "an operator forced a switchover to {name}; this writer's lease will not be renewed"
             ))),
             SwitchoverRequest::HandOver(name) if level.knows(Feature::Attend) => Ok(Some(name.to_owned())),
             _ => Ok(None),

@@ -41,10 +41,10 @@ pub(super) async fn accept(listener: TcpListener, member: Arc<Member>) {
         while connections.try_join_next().is_some() {}
         match acceptor.accept().await {
             Ok(Accepted::TooMany(_, peer)) => {
-                tracing::warn!(%peer, "closed: this process may open no more files; raise its limit (ulimit -n)");
+                tracing::warn!(%peer, "connection closed: this process has run out of file descriptors; raise its limit (ulimit -n)");
             }
             Ok(Accepted::Connection(_, peer)) if connections.len() >= CONNECTIONS_MAX => {
-                tracing::warn!(%peer, "closed: {CONNECTIONS_MAX} connections are open already");
+                tracing::warn!(%peer, "connection closed: the limit of {CONNECTIONS_MAX} connections is reached");
             }
             Ok(Accepted::Connection(stream, peer)) => {
                 connections.spawn(Connection::serve(stream, peer, Arc::clone(&member)));
@@ -107,7 +107,7 @@ impl Connection {
             End::Lost(reason) => tracing::debug!(%peer, %reason, "connection lost"),
             End::Garbage(reason) => {
                 METRICS.invalid_frame_connections.inc();
-                tracing::warn!(%peer, %reason, "connection closed: what was received is not the metadata protocol");
+                tracing::warn!(%peer, %reason, "connection closed: the data received is not the metadata protocol");
             }
         }
     }
@@ -151,7 +151,7 @@ impl Connection {
             });
         } else if is_snapshot_part(kind) {
             if self.bulk.len() + payload.len() > SNAPSHOT_MAX {
-                return Err(End::Garbage(format!("a snapshot of more than {SNAPSHOT_MAX} bytes")));
+                return Err(End::Garbage(format!("the snapshot exceeds {SNAPSHOT_MAX} bytes")));
             }
             self.bulk.extend_from_slice(&payload);
         } else if is_rpc(kind) {
@@ -165,7 +165,7 @@ impl Connection {
                 (KIND_RAFT_REPLY, request, answer)
             });
         } else {
-            return Err(End::Garbage(format!("a frame of unknown kind {kind}")));
+            return Err(End::Garbage(format!("received a frame of unknown kind {kind}")));
         }
         Ok(())
     }
@@ -183,7 +183,7 @@ impl Connection {
         match tokio::time::timeout(WRITE_LIMIT, self.writer.write_all(&out)).await {
             Ok(Ok(())) => Ok(()),
             Ok(Err(error)) => Err(End::Lost(error.to_string())),
-            Err(_) => Err(End::Lost("it does not take its answer".to_owned())),
+            Err(_) => Err(End::Lost("timed out sending the reply".to_owned())),
         }
     }
 }
@@ -202,7 +202,7 @@ fn log_statement_wait(statement: StatementId, payload: &[u8], time: Duration) {
 
 async fn client(member: &Member, caller: Caller, payload: &[u8]) -> Vec<u8> {
     let answer: Result<Reply> = if payload.len() > COMMAND_MAX {
-        Err(MetaError::refused(format!("a request may have {COMMAND_MAX} bytes and has {}", payload.len())))
+        Err(MetaError::refused(format!("a request may have at most {COMMAND_MAX} bytes, but this one has {}", payload.len())))
     } else {
         match serde_json::from_slice(payload) {
             Ok(request) => tokio::time::timeout(ANSWER_LIMIT, member.handle_request(request, caller))

@@ -48,7 +48,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
         if cut_off.is_some() != was_cut_off {
             match &cut_off {
                 Some(problem) => tracing::error!("{problem}"),
-                None => tracing::info!("other members reach this one again"),
+                None => tracing::info!("other members can reach this member again"),
             }
             was_cut_off = cut_off.is_some();
         }
@@ -86,10 +86,10 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
 async fn name_cluster(group: &Group) {
     let cluster = match random() {
         Ok(random) => ClusterId(random),
-        Err(error) => return tracing::error!(%error, "no random number for the cluster's id; trying again"),
+        Err(error) => return tracing::error!(%error, "could not generate a random cluster id; retrying"),
     };
     match group.propose(Command::InitCluster { cluster }).await {
-        Ok(applied) => tracing::info!(?applied, "the cluster has its id"),
+        Ok(applied) => tracing::info!(?applied, "the cluster id is committed"),
         Err(error) => tracing::debug!(%error, "the cluster's id could not be committed yet"),
     }
 }
@@ -108,7 +108,7 @@ async fn replace_lost(member: &Member, group: &Group, since: Moment) {
             Ok(_) => {
                 tracing::warn!(what, step = ?step, "automatic replacement step applied to a protection group")
             }
-            Err(error) => tracing::debug!(what, %error, "a replacement could not be decided now"),
+            Err(error) => tracing::debug!(what, %error, "could not commit an automatic replacement step"),
         }
         METRICS.replacements.with_label_values(&[what.as_str()]).inc();
     }

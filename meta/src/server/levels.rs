@@ -26,7 +26,7 @@ impl Member {
             return Err(MetaError::NotKnownYet { level, who });
         }
         group.propose(Command::RaiseLevel { to: level }).await?;
-        tracing::info!(%level, "every process knows this level: the cluster uses it, and refuses older builds from now on");
+        tracing::info!(%level, "raised the feature level, which every process supports; the cluster refuses older builds from now on");
         Ok(Reply::Level(level))
     }
 

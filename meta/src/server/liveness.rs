@@ -38,7 +38,7 @@ impl Member {
             false
         };
         if is_false_alarm {
-            tracing::warn!(volume = %id, instance, "the lease of a living writer lapsed; failovers wait longer for some minutes");
+            tracing::warn!(volume = %id, instance, "the lease of a writer that is still running expired; failovers will wait longer for the next few minutes");
         }
     }
 

@@ -25,7 +25,7 @@ impl Member {
     pub(super) async fn maintain(&self, group: &Group, node: NodeId, for_s: Option<u64>) -> Result<Reply> {
         if for_s.is_some_and(|for_s| for_s > LONGEST.as_secs()) {
             return Err(MetaError::refused(format!(
-                "maintenance takes {} days at most; nothing was changed. For longer, give the node's copies away: `sextant node drain \
+                "maintenance can last {} days at most; nothing was changed. For a longer outage, move the node's copies: `sextant node drain \
                  {node}`",
                 LONGEST.as_secs() / 86_400
             )));

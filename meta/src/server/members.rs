@@ -102,7 +102,7 @@ impl Member {
             step => group.take_step(step).await,
         };
         match done {
-            Ok(()) => tracing::info!(?step, "the members of the metadata group change"),
+            Ok(()) => tracing::info!(?step, "applied a membership change to the metadata group"),
             Err(error) => {
                 tracing::warn!(?step, %error, "the members of the metadata group could not be changed yet")
             }
@@ -125,7 +125,7 @@ impl Member {
         match self.client.member_moved(self.config.id, &self.folder, own).await {
             Ok(()) => tracing::info!(%own, "the metadata group knows this member's new address"),
             Err(error) => {
-                tracing::warn!(%own, %error, "the other members look for this one elsewhere: correct `peer` in their \
+                tracing::warn!(%own, %error, "the other members have a different address for this member: correct `peer` in their \
                 configuration")
             }
         }
@@ -180,7 +180,7 @@ fn plan(
     let Some(may_fail_after) = tolerated_failures(&after, &alive) else {
         let silent: Vec<String> = silent.iter().map(u64::to_string).collect();
         return Err(MetaError::refused(format!(
-            "silent members: {}. Without {} the rest would be no majority, and no engine could open a volume any more; nothing was \
+            "silent members: {}. Without {} the remaining live members would not form a majority, and no engine could open a volume; nothing was \
              changed. Start the silent ones, or replace them first",
             silent.join(", "),
             old.map_or_else(|| "more".to_owned(), |old| format!("member {old}"))

@@ -244,7 +244,7 @@ impl Member {
                 return Ok(grant);
             }
         }
-        Err(MetaError::unavailable("other instances were granted the volume again and again meanwhile"))
+        Err(MetaError::unavailable("the request repeatedly conflicted with other instances acquiring the volume"))
     }
 
     /// Returns the ended lease if `name` is next in line, or `None` if `name` already holds the lease.
@@ -305,7 +305,7 @@ impl Member {
                 Err(error) => return Err(error),
             }
         }
-        Err(MetaError::unavailable("instances were granted the volume again and again meanwhile"))
+        Err(MetaError::unavailable("the drop repeatedly conflicted with instances acquiring the volume"))
     }
 
     fn check_lease(&self, term: u64, id: VolumeId, epoch: VolumeEpoch, holder: Option<String>) -> Result<()> {
@@ -356,7 +356,7 @@ impl Member {
         let mut leases = self.leases();
         leases.lead(term, now);
         if leases.is_passing(id, epoch) {
-            return Err(MetaError::unavailable("the volume is about to be granted anew"));
+            return Err(MetaError::unavailable("the volume's lease is about to be granted again"));
         }
         leases.renewed(id, epoch, now);
         METRICS.renewals.inc();

@@ -66,21 +66,21 @@ async fn close_gap(member: &Member, purged: u64) -> Result<()> {
                     tracing::warn!(
                         from = id,
                         end = copy.end,
-                        "the state in this member's file ended before its log begins; another \
-                        member's was taken"
+                        "this member's stored state ended before the start of its log; another \
+                        member's state was copied to close the gap"
                     );
                     return member.store.take_state(copy).await;
                 }
                 Ok(copy) => {
-                    tracing::debug!(from = id, end = copy.end, purged, "that state does not close the gap")
+                    tracing::debug!(from = id, end = copy.end, purged, "the other member's state is too old to close the gap before the log")
                 }
-                Err(error) => tracing::debug!(from = id, %error, "no state from that member"),
+                Err(error) => tracing::debug!(from = id, %error, "could not fetch the state from another member"),
             }
         }
         if rounds.is_multiple_of(SAY_EVERY) {
             tracing::warn!(
                 purged,
-                "the state in this member's file ends before its log begins: it waits for another member's, \
+                "this member's stored state ends before its log begins: waiting to copy the state from another member, \
                 which must run this build or a newer one"
             );
         }
@@ -117,7 +117,7 @@ async fn first_start(member: &Member, dir: &DataDir) -> Result<bool> {
                 .filter(|id| **id != config.id && !heard.contains_key(id))
                 .copied()
                 .collect();
-            tracing::info!(?missing, "a first start waits until every metadata member has answered once");
+            tracing::info!(?missing, "first start: waiting until every metadata member has answered once");
         }
         rounds += 1;
         tokio::time::sleep(ASK_AGAIN).await;
@@ -150,7 +150,7 @@ async fn has_no_vote(member: &Member) -> bool {
 fn check_peer(id: u64, hello: &Hello) -> Result<()> {
     if hello.id != id {
         return Err(MetaError::fatal(format!(
-            "`peers` says that member {id} answers at an address where member {} does; correct `peers`",
+            "`peers` says that member {id} is at an address where member {} answers; correct `peers`",
             hello.id
         )));
     }

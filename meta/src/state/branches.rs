@@ -120,7 +120,7 @@ impl MetaState {
             return Ok(Applied::Done);
         }
         if a.0 == b.0 {
-            return Err(MetaError::refused("a volume exchanges names with another one, not with itself"));
+            return Err(MetaError::refused("a volume cannot exchange names with itself"));
         }
         for (id, epoch) in [a, b] {
             check_epoch(self.volume(id)?, epoch)?;

@@ -79,7 +79,7 @@ impl MetaState {
             };
             copies.truncate(NAMED);
             return Err(MetaError::refused(format!(
-                "storage node {node} holds copies: {}{more}; nothing was changed. Give them away first: `sextant node drain {node}`",
+                "storage node {node} holds copies: {}{more}; nothing was changed. Move them to other nodes first: `sextant node drain {node}`",
                 copies.join(", ")
             )));
         }
@@ -99,7 +99,7 @@ impl MetaState {
 
 fn was_removed(node: NodeId) -> MetaError {
     MetaError::refused(format!(
-        "storage node {node} was removed from this cluster, which needs nothing of its data folder; nothing was changed. Stop its \
+        "storage node {node} was removed from this cluster, which no longer needs its data folder; nothing was changed. Stop its \
          process, or give it an empty folder: then it joins as a new node"
     ))
 }

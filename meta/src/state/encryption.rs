@@ -46,7 +46,7 @@ impl MetaState {
             return self.volume_info(id).map(Some);
         }
         Err(MetaError::refused(format!(
-            "volume \"{name}\" is not encrypted, and was left as it is. `sextant volume encrypt {name}` makes it so once its copies lie \
+            "volume \"{name}\" is not encrypted, and was left as it is. `sextant volume encrypt {name}` marks it as encrypted once its copies are \
              on storage nodes that encrypt"
         )))
     }
@@ -88,8 +88,8 @@ impl MetaState {
         if !plain.is_empty() {
             let plain: Vec<String> = plain.iter().map(NodeId::to_string).collect();
             return Err(MetaError::refused(format!(
-                "copies of the volume lie on storage nodes that do not encrypt: {}. Move them with `sextant segment replace` to nodes \
-                 that do, then ask again",
+                "copies of the volume are on storage nodes that do not encrypt: {}. Move them with `sextant segment replace` to nodes \
+                 that do, then try again",
                 plain.join(", ")
             )));
         }

@@ -111,7 +111,7 @@ impl MetaState {
         let group = self.group((volume, pg))?;
         if !group.has_member(old) || group.is_successor(old) {
             return Err(MetaError::refused(format!(
-                "node {old} is none of the six members of protection group {pg}; a successor is given up by reverting \
+                "node {old} is not one of the six members of protection group {pg}; to remove a successor, revert \
                  its replacement"
             )));
         }
@@ -138,8 +138,8 @@ impl MetaState {
                      node {old}"
                 ),
                 have: match self.encryption.volumes.contains(&volume) {
-                    true => format!("of the {living} alive there none is free and encrypts its disk"),
-                    false => format!("of the {living} alive there none is free"),
+                    true => format!("of the {living} live nodes in that zone, none is free and encrypts its disk"),
+                    false => format!("of the {living} live nodes in that zone, none is free"),
                 },
             }
         })
@@ -191,7 +191,7 @@ impl MetaState {
             }
             Some(false) => {
                 return Err(MetaError::refused(format!(
-                    "the segment on node {new} is not hydrated: a writer brings it up to date and reports it"
+                    "the segment on node {new} is not hydrated: a writer must first bring it up to date and report that"
                 )));
             }
             None if group.has_member(new) && !group.has_member(old) && !group.is_successor(new) => {}

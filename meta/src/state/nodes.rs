@@ -75,7 +75,7 @@ impl MetaState {
 /// Returns the error text for a metadata member that was removed from the group.
 pub(crate) fn removed_member_message(id: u64) -> String {
     format!(
-        "metadata member {id} was removed from its group, which needs nothing of its data folder. Stop its process for good; to run one \
+        "metadata member {id} was removed from its group, which no longer needs its data folder. Stop its process permanently; to run a member \
          here again, give it an empty folder and a new number, and add it with `sextant meta add`"
     )
 }
@@ -84,7 +84,7 @@ pub(crate) fn removed_member_message(id: u64) -> String {
 pub(super) fn check_name(what: &str, name: &str) -> Result<()> {
     if name.is_empty() || name.len() > NAME_MAX {
         return Err(MetaError::refused(format!(
-            "{what} must have 1 to {NAME_MAX} bytes and has {}",
+            "{what} must have 1 to {NAME_MAX} bytes, but has {}",
             name.len()
         )));
     }

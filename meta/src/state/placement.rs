@@ -108,7 +108,7 @@ impl MetaState {
             }
         };
         let needed = match self.encryption.volumes.contains(&volume) {
-            true => format!("{needed}, of those that encrypt their disks"),
+            true => format!("{needed}, counting only nodes that encrypt their disks"),
             false => needed,
         };
         MetaError::NotEnoughNodes { needed, have: format!("there are {}", have.join(", ")) }

@@ -21,7 +21,7 @@ fn check(follows: &Upstream) -> Result<()> {
         return Err(MetaError::refused(format!("the archive's name must have 1 to {ARCHIVE_MAX} bytes")));
     }
     if follows.meta.is_empty() || follows.meta.len() > META_MAX {
-        return Err(MetaError::refused(format!("1 to {META_MAX} metadata processes of the other region")));
+        return Err(MetaError::refused(format!("specify 1 to {META_MAX} metadata processes of the other region")));
     }
     Ok(())
 }
@@ -54,7 +54,7 @@ impl MetaState {
         }
         check(follows)?;
         if follows.begins.is_none() {
-            return Err(MetaError::refused("a new volume follows from a point on, and none was named"));
+            return Err(MetaError::refused("a new follower volume needs a starting point, but none was specified"));
         }
         self.create_with_encryption(id, name, shape, alive)?;
         self.volume_mut(id)?.region.follows = Some(follows.clone());
@@ -80,7 +80,7 @@ impl MetaState {
                 };
                 if volume.origin.as_ref().is_some_and(|origin| origin.copying != Copying::Done) {
                     return Err(MetaError::refused(format!(
-                        "volume \"{name}\" still has pages from the volume that it began from alone, so it cannot follow"
+                        "volume \"{name}\" has not yet copied all pages from its origin volume, so it cannot follow another region"
                     )));
                 }
                 let follows = Some(Upstream { begins, ends: false, ..follows.clone() });

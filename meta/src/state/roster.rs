@@ -66,7 +66,7 @@ impl MetaState {
         self.check_settled()?;
         if self.members.contains_key(&id) || self.roster.removed.contains_key(&id) {
             return Err(MetaError::refused(format!(
-                "{id} is, or was, another member's number, and none is used twice; nothing was changed. Give the new member a number \
+                "{id} is, or was, another member's number, and numbers cannot be reused; nothing was changed. Give the new member a number \
                  of its own"
             )));
         }
@@ -125,7 +125,7 @@ impl MetaState {
     fn check_settled(&self) -> Result<()> {
         match self.roster.pending() {
             Some(pending) => Err(MetaError::refused(format!(
-                "{pending}, and members change one at a time; nothing was changed. `sextant meta list` shows how far it is"
+                "{pending}, and members change one at a time; nothing was changed. `sextant meta list` shows the progress"
             ))),
             None => Ok(()),
         }

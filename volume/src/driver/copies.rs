@@ -97,7 +97,7 @@ pub(super) struct Failure {
 
 impl Failure {
     pub(super) fn none_asked() -> Failure {
-        Failure { last: "no segment with the log that is needed is connected".to_owned(), collected: None }
+        Failure { last: "no connected segment has the required log".to_owned(), collected: None }
     }
 
     /// Records a copy's error.
@@ -123,7 +123,7 @@ impl Driver {
         let refresh = core.reads.is_multiple_of(REFRESH);
         let turn = (core.reads / REFRESH) as usize;
         let Some(of) = core.groups.get(group) else {
-            failure.last = format!("its protection group, {group}, is not there yet");
+            failure.last = format!("its protection group, {group}, does not exist yet");
             return None;
         };
         let tracker = core.tracker.as_ref();

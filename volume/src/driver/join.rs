@@ -187,7 +187,7 @@ impl Driver {
         let reached = self.copy_step(from, at, scl, up_to).await?;
         if reached <= scl {
             return Err(CallError::Unexpected(format!(
-                "the segment stays at {scl} although log was copied to it"
+                "the segment did not advance past {scl} although log was copied to it"
             )));
         }
         Ok(reached)
@@ -206,7 +206,7 @@ impl Driver {
             let scl = self.copy_step(from, to, reached, up_to).await?;
             if scl <= reached {
                 return Err(CallError::Unexpected(format!(
-                    "the segment stays at {scl} although log was copied to it"
+                    "the segment did not advance past {scl} although log was copied to it"
                 )));
             }
             reached = scl;

@@ -42,7 +42,7 @@ pub(crate) enum CallError {
     Refused(SegmentError),
     /// No peer's log has the missing records any more, so the segment must first copy a peer's pages.
     #[error(
-        "the peers' log starts at {log_start}, above what the segment has: it cannot be brought up to date from log alone"
+        "the peers' log starts at {log_start}, after the end of the segment's log: it cannot be brought up to date from log alone"
     )]
     NeedsPages { log_start: Lsn },
     #[error("{0}")]

@@ -66,7 +66,7 @@ impl Driver {
             }
             let now = self.host.now();
             if self.outdated.get() && now < deadline {
-                tracing::warn!("the members of a group changed since the epoch was granted");
+                tracing::warn!("the members of a protection group changed since the epoch was granted");
                 return Ok(Attempt::Again);
             }
             if recovery.waits_for_obsolete() && *asking_since.get_or_insert(now) + OBSOLETE_PATIENCE <= now {

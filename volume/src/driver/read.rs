@@ -102,7 +102,7 @@ impl Driver {
             }
         };
         let image =
-            Page::copy_of(image.as_ref().try_into().map_err(|_| "a page of another size".to_owned())?);
+            Page::copy_of(image.as_ref().try_into().map_err(|_| "the page image has the wrong size".to_owned())?);
         if let Err(error) = page::verify(&image.0, page) {
             count("damaged");
             tracing::error!(

@@ -174,7 +174,7 @@ pub enum MessageError {
     #[error("malformed message: {0}")]
     Json(#[from] serde_json::Error),
     /// The message kind is unknown.
-    #[error("a message of unknown kind {0}")]
+    #[error("received a message of unknown kind {0}")]
     Kind(u8),
 }
 

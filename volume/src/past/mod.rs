@@ -136,7 +136,7 @@ impl Past {
         };
         match answer {
             Ok(Ok(answer)) => answer.map_err(fail),
-            Ok(Err(_)) => Err(fail("the thread that reads it has ended".to_owned())),
+            Ok(Err(_)) => Err(fail("the archive reader thread has exited".to_owned())),
             Err(_) => Err(fail(format!("no answer within {PATIENCE:?}"))),
         }
     }

@@ -41,7 +41,7 @@ pub enum PointError {
         ahead: Duration,
     },
     /// The name matches several volumes.
-    #[error("\"{name}\" may mean several volumes of the archive. Name one by its ID, with --cluster if they are of several clusters: {}", .candidates.join("; "))]
+    #[error("\"{name}\" matches several volumes in the archive. Specify one by its ID, with --cluster if they belong to different clusters: {}", .candidates.join("; "))]
     Ambiguous {
         /// The requested name.
         name: String,
@@ -56,7 +56,7 @@ pub enum PointError {
     },
     /// Too few copies respond to determine the volume's latest commits.
     #[error(
-        "too few copies of volume \"{name}\" answer to know its newest commits: see `sextant health`. `sextant restore` takes what the archive has"
+        "too few copies of volume \"{name}\" answer to determine its latest commits: see `sextant health`. `sextant restore` can restore the archived data"
     )]
     NoQuorum {
         /// The volume's name.
@@ -64,8 +64,8 @@ pub enum PointError {
     },
     /// Archiving is not making progress.
     #[error(
-        "the storage nodes do not archive the newest log of volume \"{name}\": the archive stands at LSN {archived}. Is it the \
-         `archive` of their configuration? `sextant health` says what keeps them. An earlier time can still be had"
+        "the storage nodes do not archive the newest log of volume \"{name}\": the archive ends at LSN {archived}. Check that it is the \
+         `archive` in their configuration; `sextant health` shows what blocks archiving. Earlier times are still available"
     )]
     Behind {
         /// The volume's name.

@@ -117,7 +117,7 @@ fn text(setting: &Setting, value: &str, now: &str) -> SqlResult<String> {
         "sextant.acknowledged" | "sextant.read_after"
             if !value.is_empty() && value.parse::<u64>().is_err() =>
         {
-            Err(invalid(name, value).hint("It takes what sextant_commit_lsn() returns."))
+            Err(invalid(name, value).hint("Use a value returned by sextant_commit_lsn()."))
         }
         "default_tablespace" if !matches!(value, "" | "pg_default") => {
             Err(invalid(name, value).detail(format!("Tablespace \"{value}\" does not exist.")))
