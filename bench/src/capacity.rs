@@ -31,7 +31,7 @@ const AT_ONCE: usize = 8;
 const IDLE: Duration = Duration::from_secs(20);
 
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
-    let mut table = Table::new("Engines that follow their load");
+    let mut table = Table::new("Engine autoscaling");
     let cluster = SextantCluster::start(sextant, args.segments)?;
     table.configuration.push(cluster.configuration());
     follow(args, (&cluster, sextant), &mut table)?;

@@ -42,7 +42,7 @@ struct Commit {
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 1 } else { 3 }).max(1);
     let mib = args.mib.first().copied().unwrap_or(if args.quick { 128 } else { 1024 });
-    let mut table = Table::new("A dropped table beside commits");
+    let mut table = Table::new("Commit latency while a table is dropped");
     let cluster = SextantCluster::start(sextant, args.segments)?;
     let postgres = Postgres::start(Replication::Quorum)?;
     let sides: [&dyn Peer; 2] = [&cluster, &postgres];
@@ -74,7 +74,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
 fn row(table: &mut Table, name: &str, times: &Times) {
     let freed = match times.freed.median() {
         0.0 => String::new(),
-        pages => format!("; {pages:.0} pages given back in {:.0} ms", times.freeing.median()),
+        pages => format!("; {pages:.0} pages reclaimed in {:.0} ms", times.freeing.median()),
     };
     table.row(format!(
         "{name:<22} drop {:>6.0} ms; p99 of a commit {:>7.2} ms before, {:>7.2} ms from the drop on{freed}",
@@ -158,7 +158,7 @@ async fn commit_until(
     let mut all = Vec::new();
     for client in running {
         let ended = client.await.map_err(|e| BenchError::Peer(format!("a client stopped: {e}")))?;
-        all.extend(ended.map_err(sql::failed("a client of the load"))?);
+        all.extend(ended.map_err(sql::failed("a workload client failed"))?);
     }
     Ok(all)
 }

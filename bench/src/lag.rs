@@ -131,7 +131,7 @@ fn cost(args: &BenchArgs, load: &Pgbench, sextant: &Path, table: &mut Table) -> 
     let [alone, followed] = us.map(|values| Series { values });
     let ratio = paired_ratio(&followed, &alone);
     table.row(format!(
-        "the writer's processor time a transaction: {:.0} us alone, {:.0} us with a replica: {ratio:.3} times",
+        "the writer's CPU time per transaction: {:.0} us alone, {:.0} us with a replica: {ratio:.3} times",
         alone.median(),
         followed.median()
     ));

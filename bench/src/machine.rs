@@ -38,7 +38,7 @@ impl Machine {
     pub fn line(&self) -> String {
         let Machine { cores, kernel, busy_before } = self;
         let busy = busy_before * 100.0;
-        let noisy = if *busy_before > NOISY { "; NOISY: figures are worth little" } else { "" };
+        let noisy = if *busy_before > NOISY { "; NOISY: the results are unreliable" } else { "" };
         format!("{cores} processors, Linux {kernel}, {busy:.0} % in use by others before the start{noisy}")
     }
 }

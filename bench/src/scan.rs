@@ -55,7 +55,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     let (rounds, _) = args.rounds();
     let postgres = Postgres::start(Replication::Alone)?;
     let mut table = Table::new(
-        "Scans: median milliseconds of Sextant; of PostgreSQL alone; of that when it reads the device; of Sextant without filters in storage",
+        "Scans: median milliseconds for Sextant; standalone PostgreSQL; PostgreSQL reading from disk; Sextant without filter pushdown",
     );
     table.configuration.push(format!("{rows} rows, {rounds} rounds by turns"));
     load(&postgres, rows)?;

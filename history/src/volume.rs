@@ -32,7 +32,7 @@ pub enum VolumeHistoryError {
     Past(#[from] PageHistoryError),
     /// The archive does not contain this volume.
     #[error(
-        "the archive has no history of volume {volume} of cluster {cluster} yet: a storage node begins one within some minutes after \
+        "the archive has no history of volume {volume} of cluster {cluster} yet: a storage node begins archiving within a few minutes of \
          its start"
     )]
     Unknown { cluster: ClusterId, volume: VolumeId },
@@ -51,7 +51,7 @@ pub enum VolumeHistoryError {
     #[error("at that point the volume still depended on its origin volume for some pages")]
     OfOrigin,
     /// The requested time is outside the archived range.
-    #[error("the archive knows no point for that time: it has {first} to {last} (Unix time)")]
+    #[error("the requested time is outside the archived range: the archive covers {first} to {last} (Unix time)")]
     NoSuchTime {
         /// The earliest archived second (Unix time).
         first: u32,

@@ -41,7 +41,7 @@ impl Access {
         if cluster_transport::is_required() && !caller.is_member {
             return Err((
                 StatusCode::FORBIDDEN,
-                "this is for processes with a certificate of the cluster (tls_dir)",
+                "this endpoint requires a certificate of the cluster (tls_dir)",
             ));
         }
         self.check(caller, headers)
@@ -68,10 +68,10 @@ impl Access {
             return Ok(());
         }
         Err(match self.token {
-            Some(_) => (StatusCode::UNAUTHORIZED, "this needs the token: the key http_token of the process"),
+            Some(_) => (StatusCode::UNAUTHORIZED, "this endpoint requires the token from the process's http_token setting"),
             None => (
                 StatusCode::FORBIDDEN,
-                "this is shown on its own host only, under the name localhost. For others, give the process a token (http_token)",
+                "this endpoint is served on its own host only, under the name localhost. For remote access, set http_token",
             ),
         })
     }

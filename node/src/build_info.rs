@@ -8,7 +8,7 @@ pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Registers `sextant_build_info` with this process's role. Only the first call has an effect.
 pub fn register(role: &str) {
-    let opts = Opts::new("sextant_build_info", "1, with role, version and feature level of this process")
+    let opts = Opts::new("sextant_build_info", "Always 1; the labels hold the role, version and feature level of this process")
         .const_label("role", role)
         .const_label("version", VERSION)
         .const_label("level", Level::OURS.to_string());

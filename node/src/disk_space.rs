@@ -55,9 +55,9 @@ pub fn watch(holds: &str, path: &Path) {
         .or_insert_with(|| path.to_owned());
     let gauge =
         |name: &str, help: &str| IntGauge::with_opts(Opts::new(name, help).const_label("holds", holds));
-    let total = gauge("sextant_disk_bytes", "Size of the file system, by what the process keeps there");
+    let total = gauge("sextant_disk_bytes", "Size of the file system, by the kind of data stored on it");
     let free =
-        gauge("sextant_disk_free_bytes", "Free bytes of the file system, by what the process keeps there");
+        gauge("sextant_disk_free_bytes", "Free bytes of the file system, by the kind of data stored on it");
     if let (Ok(total), Ok(free)) = (total, free) {
         // Registration fails if the label already exists, which is harmless.
         let _ = prometheus::register(Box::new(Watched { path: path.to_owned(), total, free }));

@@ -59,7 +59,7 @@ fn start(listen: SocketAddr, listener: TcpListener, probe: Probe, routes: Router
     tokio::spawn(async move {
         let service = router.into_make_service_with_connect_info::<Caller>();
         if let Err(error) = axum::serve(HttpPort::open(listener, listen), service).await {
-            tracing::error!(%listen, %error, "the HTTP server stopped: /metrics and /health are gone");
+            tracing::error!(%listen, %error, "the HTTP server stopped: /metrics and /health are unavailable");
         }
     });
 }

@@ -52,7 +52,7 @@ pub enum IdentityError {
     },
     /// The folder holds another cluster's data.
     #[error(
-        "the data folder {dir} belongs to cluster {found}, not {wanted}; its data was left alone. Point the process at \
+        "the data folder {dir} belongs to cluster {found}, not {wanted}; its data was not changed. Point the process at \
          its own cluster's metadata service, or give it an empty folder"
     )]
     OtherCluster {
@@ -63,7 +63,7 @@ pub enum IdentityError {
         found: ClusterId,
     },
     /// The folder holds another node's data.
-    #[error("the data folder {dir} belongs to node {found}, not node {wanted}; its data was left alone")]
+    #[error("the data folder {dir} belongs to node {found}, not node {wanted}; its data was not changed")]
     OtherNode {
         dir: PathBuf,
         /// This process's node number.
@@ -83,7 +83,7 @@ pub enum IdentityError {
     },
     /// The identity file cannot be parsed.
     #[error(
-        "{path} is damaged: {reason}. Restore it from a copy; without it the data cannot be told from another's"
+        "{path} is damaged: {reason}. Restore it from a copy; without it the owner of the data cannot be verified"
     )]
     Damaged {
         /// The identity file.

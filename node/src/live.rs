@@ -44,7 +44,7 @@ pub fn offer_number(key: &'static str, least: u64, set: impl Fn(u64) + Send + Sy
             set(number);
             Ok(number.into())
         }
-        _ => Err(format!("{key} is a number of at least {least}, not \"{text}\"")),
+        _ => Err(format!("{key} must be a number of at least {least}, not \"{text}\"")),
     });
 }
 
@@ -60,7 +60,7 @@ pub(crate) fn apply_change(wish: &SettingChange) -> Result<Value, (StatusCode, S
     let Some(found) = live.get_mut(wish.key.as_str()) else {
         let keys = keys.join(", ");
         let why = format!(
-            "{} cannot change while this process runs: write it into the file and start the process again. What can: {keys}",
+            "{} cannot change while this process runs: set it in the configuration file and start the process again. Settings that can change at run time: {keys}",
             wish.key
         );
         return Err((StatusCode::NOT_FOUND, why));

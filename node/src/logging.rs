@@ -46,7 +46,7 @@ impl FromStr for Format {
         match text {
             "text" => Ok(Format::Text),
             "json" => Ok(Format::Json),
-            _ => Err(format!("\"{text}\" is no format of logs; there are \"text\" and \"json\"")),
+            _ => Err(format!("\"{text}\" is not a log format; use \"text\" or \"json\"")),
         }
     }
 }
@@ -101,7 +101,7 @@ pub fn init_as(filter: Option<&str>, format: Format) {
 fn offer(reload: impl Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync + 'static) {
     live::offer("log", move |text| {
         let filter = EnvFilter::try_new(without_raft(text))
-            .map_err(|error| format!("\"{text}\" is no filter: {error}"))?;
+            .map_err(|error| format!("\"{text}\" is not a valid log filter: {error}"))?;
         reload(filter).map_err(|error| error.to_string())?;
         Ok(text.into())
     });

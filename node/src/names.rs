@@ -44,7 +44,7 @@ pub fn find(name: &str) -> io::Result<SocketAddr> {
 pub fn find_or_wait(name: &str) -> SocketAddr {
     find(name).unwrap_or_else(|error| {
         let addr = stand_in(name);
-        tracing::warn!(name, stand_in = %addr, %error, "a name cannot be looked up; it is tried again at each connection");
+        tracing::warn!(name, stand_in = %addr, %error, "cannot resolve a host name; retrying at each connection");
         names().insert(addr, Named { name: name.to_owned(), at: None, looked_up: Instant::now() });
         addr
     })
@@ -62,12 +62,12 @@ pub async fn now(addr: SocketAddr) -> io::Result<SocketAddr> {
     let found = match tokio::net::lookup_host(&name).await {
         Ok(found) => choose(found, at),
         Err(error) => {
-            tracing::debug!(name, %error, "a name cannot be looked up now");
+            tracing::debug!(name, %error, "cannot resolve a host name");
             None
         }
     };
     if let Some(moved) = found.filter(|found| at.is_some_and(|at| at != *found)) {
-        tracing::info!(name, now = %moved, "a name has another address");
+        tracing::info!(name, now = %moved, "a host name resolves to a new address");
     }
     // Keep the last known address, so that a DNS outage does not take down the cluster.
     let at = found.or(at);

@@ -37,7 +37,7 @@ pub enum NetError {
         received: usize,
     },
     /// The peer did not prove that it belongs to the cluster.
-    #[error("no process of this cluster: {why}")]
+    #[error("the peer is not authenticated as a member of this cluster: {why}")]
     Stranger {
         /// The reason why authentication failed.
         why: String,

@@ -62,7 +62,7 @@ pub fn authorities(path: &Path) -> Result<RootCertStore, TlsError> {
 pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&read(path)?).collect();
     match found {
-        Ok(found) if found.is_empty() => Err(TlsError::content(path, "holds no certificate in PEM")),
+        Ok(found) if found.is_empty() => Err(TlsError::content(path, "holds no certificate in PEM format")),
         found => found.map_err(|error| TlsError::content(path, error)),
     }
 }
@@ -73,7 +73,7 @@ pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsErro
 /// The file cannot be read or contains no key.
 pub fn key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {
     PrivateKeyDer::from_pem_slice(&read(path)?).map_err(|error| {
-        TlsError::content(path, format!("no private key in PEM without a passphrase: {error}"))
+        TlsError::content(path, format!("no private key in PEM format that can be read without a passphrase: {error}"))
     })
 }
 

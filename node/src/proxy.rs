@@ -123,7 +123,7 @@ fn wide(ip: IpAddr) -> Ipv6Addr {
 }
 
 fn garbage() -> io::Error {
-    io::Error::new(ErrorKind::InvalidData, "not a header of the PROXY protocol, version 2")
+    io::Error::new(ErrorKind::InvalidData, "invalid PROXY protocol version 2 header")
 }
 
 #[cfg(test)]

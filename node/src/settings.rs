@@ -93,7 +93,7 @@ impl Settings {
         let compared = self.settings.iter().cloned().map(|setting| {
             let in_file = now.and_then(|now| now.get(&setting.key));
             if let Some(value) = set.get(setting.key.as_str()) {
-                let why = "it was set while the process runs, which takes the file's at its next start";
+                let why = "it was set at run time; the value in the file applies at the next start";
                 let differs = now.filter(|_| in_file.map(text) != Some(text(value)));
                 let file = in_file.cloned().unwrap_or_default();
                 let differs = differs.map(|_| Difference { file, why: why.to_owned() });
@@ -109,9 +109,9 @@ impl Settings {
         let then = self.then.get(&setting.key);
         let why = match setting.source {
             Source::Flag if now.is_some_and(|now| text(now) == text(&setting.said)) => return None,
-            Source::Flag => "a flag of the process sets it",
+            Source::Flag => "a command-line flag sets it",
             _ if now == then => return None,
-            _ => "the file was changed since the process started, which takes it at its next start",
+            _ => "the file was changed since the process started; the new value applies at the next start",
         };
         Some(Difference { file: now.cloned().unwrap_or_default(), why: why.to_owned() })
     }
@@ -179,7 +179,7 @@ pub(crate) async fn set(
     match live::apply_change(&wish) {
         Ok(value) => {
             tracing::info!(target: "audit", class = "config", address = %caller.addr.ip().to_canonical(), key = wish.key, %value,
-                "a setting was changed while the process runs");
+                "a setting was changed at run time");
             json(StatusCode::OK, &json!({ "key": wish.key, "value": value }))
         }
         Err((status, why)) => json(status, &json!({ "error": why })),
@@ -189,7 +189,7 @@ pub(crate) async fn set(
 /// Handles a GET of `/config`.
 pub(crate) async fn answer(ConnectInfo(caller): ConnectInfo<Caller>, headers: HeaderMap) -> Response {
     let Some(settings) = SETTINGS.get() else {
-        return json(StatusCode::NOT_FOUND, &json!({ "error": "this process does not tell its settings" }));
+        return json(StatusCode::NOT_FOUND, &json!({ "error": "this process does not report its settings" }));
     };
     if let Err((status, why)) = settings.access.check(caller, &headers) {
         return json(status, &json!({ "error": why }));

@@ -10,7 +10,7 @@ use crate::{Lsn, PAGE_SIZE, page};
 #[non_exhaustive]
 pub enum ApplyError {
     /// The page already holds this record's change, or a later one.
-    #[error("page is at {page_lsn:?}, at or above the record's {record:?}")]
+    #[error("record already applied: page is at {page_lsn:?}, at or above the record's {record:?}")]
     AlreadyApplied {
         /// Page LSN.
         page_lsn: Lsn,

@@ -47,13 +47,13 @@ const TIME_PATCH_MAX: usize = 5;
 #[non_exhaustive]
 pub enum BatchError {
     /// The data does not start with the batch magic number.
-    #[error("no batch starts here: magic is {found:02x?}")]
+    #[error("invalid batch header: magic is {found:02x?}")]
     Magic {
         /// The first four bytes.
         found: [u8; 4],
     },
     /// The checksum does not match.
-    #[error("batch checksum is {stored:#010x} but its bytes give {computed:#010x}")]
+    #[error("batch checksum is {stored:#010x} but the computed checksum is {computed:#010x}")]
     Checksum { stored: u32, computed: u32 },
     /// Too short, too long or malformed.
     #[error("malformed batch: {0}")]

@@ -9,7 +9,7 @@ pub enum DecodeError {
     #[error("input ends inside a value")]
     Truncated,
     /// A varint runs over 64 bits.
-    #[error("a variable-length number runs over 64 bits")]
+    #[error("a variable-length number exceeds 64 bits")]
     VarintTooLong,
     /// A tag that no version of the format has.
     #[error("unknown {what} tag {tag}")]

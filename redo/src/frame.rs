@@ -37,7 +37,7 @@ pub enum FrameError {
         found: [u8; 4],
     },
     /// The frame was corrupted in transit.
-    #[error("frame {part} checksum is {stored:#010x} but its bytes give {computed:#010x}")]
+    #[error("frame {part} checksum is {stored:#010x} but the computed checksum is {computed:#010x}")]
     Checksum {
         /// "header" or "payload".
         part: &'static str,

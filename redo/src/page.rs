@@ -26,7 +26,7 @@ const CRC_END: usize = 20;
 #[non_exhaustive]
 pub enum PageError {
     /// The stored checksum does not match the bytes.
-    #[error("page checksum is {stored:#010x} but its bytes give {computed:#010x}")]
+    #[error("page checksum is {stored:#010x} but the computed checksum is {computed:#010x}")]
     Checksum { stored: u32, computed: u32 },
     /// The image belongs to another page: a misdirected read or write.
     #[error("image is of page {found} where page {wanted} was expected")]

@@ -33,7 +33,7 @@ pub struct Truncations {
 
 /// Two openings wrote different ranges under one epoch: the epoch rule was broken somewhere.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("two truncation ranges under one epoch: {known:?} and {offered:?}")]
+#[error("conflicting truncation ranges for the same epoch: {known:?} and {offered:?}")]
 pub struct ConflictingRange {
     /// The range that was already known.
     pub known: TruncationRange,

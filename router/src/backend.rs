@@ -77,7 +77,7 @@ fn asks_client(kind: i32) -> bool {
 fn asks_for_password() -> RouterError {
     RouterError {
         code: "57P01",
-        message: "terminating connection because its engine is gone, and the next one asks for a password"
+        message: "terminating connection because its engine is gone, and the new engine requires a password"
             .to_owned(),
         hint: "Connect again. Commits that were acknowledged are safe.",
     }

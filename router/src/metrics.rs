@@ -32,7 +32,7 @@ pub(crate) static HELD: LazyLock<Histogram> = LazyLock::new(|| {
 pub(crate) static GIVEN_UP: LazyLock<IntCounter> = LazyLock::new(|| {
     register_int_counter!(
         "sextant_router_given_up_total",
-        "Clients that were refused because no engine came in time"
+        "Clients that were refused because no engine became available in time"
     )
     .expect("registered once")
 });

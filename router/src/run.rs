@@ -158,7 +158,7 @@ impl Router {
 
     async fn serve(self: Arc<Router>, stream: TcpStream, side: RouterPort, _place: OwnedSemaphorePermit) {
         if let Err(error) = stream.set_nodelay(true) {
-            tracing::debug!("cannot switch Nagle's algorithm off: {error}");
+            tracing::debug!("cannot set TCP_NODELAY: {error}");
         }
         let mut client = Conn::new(stream);
         // A client can send at most a TLS request and a GSSAPI request before its startup packet.

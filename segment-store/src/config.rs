@@ -172,7 +172,7 @@ impl SegmentConfig {
     pub fn check(&self) -> Result<(), NodeError> {
         let wrong = |what: String| Err(NodeError::Config { what });
         if self.meta.is_empty() {
-            return wrong("`meta` is empty: name the addresses of the metadata service".into());
+            return wrong("`meta` is empty: specify the addresses of the metadata service".into());
         }
         if self.copy_bytes_per_s == 0 || self.scrub_bytes_per_s == 0 {
             return wrong("`copy_bytes_per_s` and `scrub_bytes_per_s` must not be 0".into());
@@ -185,13 +185,13 @@ impl SegmentConfig {
         }
         if self.log_budget_bytes < 2 * bytes {
             return wrong(format!(
-                "`log_budget_bytes` is {}; it must hold two log files of {bytes} bytes at least",
+                "`log_budget_bytes` is {}; it must hold at least two log files of {bytes} bytes",
                 self.log_budget_bytes
             ));
         }
         if self.archive.is_some() && self.archive_hold_bytes < bytes {
             return wrong(format!(
-                "`archive_hold_bytes` is {}; it must hold a log file of {bytes} bytes at least",
+                "`archive_hold_bytes` is {}; it must hold at least one log file of {bytes} bytes",
                 self.archive_hold_bytes
             ));
         }
@@ -200,7 +200,7 @@ impl SegmentConfig {
         }
         if self.memory_bytes < MEMORY_BYTES_MIN {
             return wrong(format!(
-                "`memory_bytes` is {}; it must be {MEMORY_BYTES_MIN} at least",
+                "`memory_bytes` is {}; it must be at least {MEMORY_BYTES_MIN}",
                 self.memory_bytes
             ));
         }
@@ -215,7 +215,7 @@ impl SegmentConfig {
             (None, Some(command)) => Ok(Some(KeySource::Command(command.clone()))),
             (Some(_), Some(_)) => {
                 let what =
-                    "`encryption_key_file` and `encryption_key_command` name two keys; a folder has one"
+                    "`encryption_key_file` and `encryption_key_command` are both set; specify only one of them"
                         .into();
                 Err(NodeError::Config { what })
             }
@@ -230,7 +230,7 @@ impl SegmentConfig {
         let left = open_files.saturating_sub(log_files + OTHER_FILES);
         if left < CONNECTIONS_MIN {
             let what = format!(
-                "`log_budget_bytes` and `log_file_bytes` make for up to {log_files} log files, but the process may open \
+                "`log_budget_bytes` and `log_file_bytes` allow up to {log_files} log files, but the process may open only \
                  {open_files} files and connections: raise its limit (ulimit -Hn, LimitNOFILE), or make log files larger"
             );
             return Err(NodeError::Config { what });

@@ -29,8 +29,8 @@ pub enum NodeError {
     Key(#[from] KeyError),
     /// The data folder is a copy of the folder of a node that is already running.
     #[error(
-        "node {node} runs at {elsewhere}, so the data folder {dir} is a copy of its folder, and was left alone: two processes \
-         must not be one node. Stop that process first, or give this one an empty folder, which makes it a new node",
+        "node {node} runs at {elsewhere}, so the data folder {dir} is a copy of its folder, and was not changed: two processes \
+         must not run as the same node. Stop that process first, or give this one an empty folder, which makes it a new node",
         dir = .dir.display()
     )]
     ServedElsewhere {

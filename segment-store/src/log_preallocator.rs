@@ -81,7 +81,7 @@ impl LogPreallocator {
                 Ok(file) => {
                     self.log.hot.borrow_mut().add_spare(number, file);
                     if self.no_space.end() {
-                        tracing::info!("there is space again: log is accepted");
+                        tracing::info!("disk space is available again; accepting log writes");
                     }
                     self.settled.notify_one();
                 }
@@ -90,7 +90,7 @@ impl LogPreallocator {
                         METRICS.error("disk_full");
                         tracing::error!(
                             %error,
-                            "the device is full: once the active log file is full no log is accepted; reads go on"
+                            "the device is full: log writes will be rejected once the active log file is full; reads continue"
                         );
                     }
                     self.settled.notify_one();

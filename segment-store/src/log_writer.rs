@@ -178,7 +178,7 @@ impl LogWriter {
         };
         if let Err(error) = segments.on_durable(entry, at, &mut on_chain) {
             // The entry was admitted, but an earlier log entry invalidated it. Recovery rejects it in the same way.
-            tracing::warn!(segment = ?entry.segment(), %error, "a log entry has no effect");
+            tracing::warn!(segment = ?entry.segment(), %error, "ignoring a log entry that cannot be applied");
         }
     }
 

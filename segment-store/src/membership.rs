@@ -63,7 +63,7 @@ impl Registration {
             match self.meta.heartbeat(node).await {
                 Ok(()) => {
                     if !reachable {
-                        tracing::info!("the metadata service answers again");
+                        tracing::info!("the metadata service is reachable again");
                         reachable = true;
                     }
                     // The encryption report is rejected while the cluster has an older build, so retry with backoff.
@@ -74,7 +74,7 @@ impl Registration {
                 }
                 Err(error @ MetaError::Refused { .. }) => return error,
                 Err(error) if reachable => {
-                    tracing::warn!(%error, "heartbeat failed; serving goes on");
+                    tracing::warn!(%error, "heartbeat failed; the node continues to serve requests");
                     reachable = false;
                 }
                 Err(_) => {}

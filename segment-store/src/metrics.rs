@@ -136,7 +136,7 @@ impl Metrics {
                 "Time to write and flush one group",
                 latency.clone(),
             )?,
-            queued_bytes: gauge("log_queued_bytes", "Bytes that wait for the log")?,
+            queued_bytes: gauge("log_queued_bytes", "Bytes queued for writing to the log")?,
             append_waiting_bytes: gauge(
                 "append_waiting_bytes",
                 "Bytes of appends delayed until earlier records are materialized into pages",
@@ -157,7 +157,7 @@ impl Metrics {
             )?,
             log_bytes: gauge("log_bytes", "Bytes of hot log in use on disk")?,
             log_cache_bytes: gauge("log_cache_bytes", "Bytes of the newest log in memory")?,
-            pending_records: gauge("pending_records", "Records that are in no page image yet")?,
+            pending_records: gauge("pending_records", "Records not yet materialized into a page image")?,
             log_batches: gauge(
                 "log_batches",
                 "Batches in the hot log, each of which has an entry in memory",
@@ -175,7 +175,7 @@ impl Metrics {
             )?,
             materialized: counter(
                 "pages_materialised_total",
-                "Page images made and written in the background",
+                "Page images materialized and written in the background",
             )?,
             page_store_bytes: gauge("page_store_bytes", "Bytes of the page store on disk")?,
             page_store_free: gauge("page_store_free_bytes", "Bytes of the page store that are free for use")?,
@@ -220,7 +220,7 @@ impl Metrics {
             scrub_repaired: counters("damage_repaired_total", "Damage replaced from a peer", "what")?,
             scrub_unrepairable: counter(
                 "repairs_failed_total",
-                "Attempts at a repair for which no peer had what was needed; they are repeated",
+                "Repair attempts for which no peer had the required data; they are retried",
             )?,
             archive_written: counter("archive_written_bytes_total", "Bytes of runs written to the archive")?,
             archive_held: gauge(

@@ -60,16 +60,16 @@ impl AppendStatus {
     /// Returns a message that describes the current problem, its effect and the remedy.
     fn problem(&self) -> Option<&'static str> {
         if self.no_log_file_for.is_some() && self.is_log_full {
-            Some("the device is full: log is refused, reads go on. Give it space")
+            Some("the device is full: log writes are refused, reads continue. Give it space")
         } else if self.no_log_file_for.is_some() {
-            Some("the device is full: log is refused once the active log file is full. Give it space")
+            Some("the device is full: log writes will be refused once the active log file is full. Give it space")
         } else if self.no_images_for.is_some() {
             Some(
-                "the device has no space for page images: log is kept, and refused once memory is full. Give it space",
+                "the device has no space for page images: log is retained, and writes will be refused once memory is full. Give it space",
             )
         } else if self.held_for.is_some_and(|time| time > HELD_TOO_LONG) {
             Some(
-                "log waits until pages are made of earlier log; reads go on. Is the device slow, or a reader very old?",
+                "log writes are waiting for earlier log to be materialized into pages; reads continue. Check for a slow device or a very old reader",
             )
         } else {
             None

@@ -77,7 +77,7 @@ pub(crate) async fn run(node: Rc<Node>, meta: MetaClient) {
             match meta.writer_commits(volume, epoch, host.now().saturating_sub(at)).await {
                 Ok(again) => pause = pause.min(again),
                 Err(error) => {
-                    tracing::debug!(%volume, %error, "the metadata leader was not told that the writer commits")
+                    tracing::debug!(%volume, %error, "cannot report the writer's commit activity to the metadata leader")
                 }
             }
         }

@@ -71,10 +71,10 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     table.configuration = vec![
         SETTINGS.shown(),
         format!(
-            "node: one group of all that waits in one durable write ({flush}), {WINDOW} batches in flight a sender, {PAGES} pages a sender"
+            "node: all waiting batches in one durable write ({flush}), {WINDOW} batches in flight a sender, {PAGES} pages a sender"
         ),
         Fio::log_pattern(&flush, SETTINGS.log_budget_bytes)
-            + ", bytes a write = the node's mean group in the round before it",
+            + ", write size = the node's mean group size in the previous round",
         format!(
             "{rounds} rounds of {seconds} s each, node, relay and fio by turns, after the log size has stabilized"
         ),
@@ -100,7 +100,7 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     }
     let (after, files) = (node.metrics()?, |metrics: &Metrics, how| metrics.labelled("log_files_total", how));
     let new = |how| files(&after, how) - files(&warm, how);
-    table.row(format!("log files in these rounds: {:.0} used again, {:.0} made", new("reused"), new("made")));
+    table.row(format!("log files in these rounds: {:.0} recycled, {:.0} created", new("reused"), new("made")));
     for case in &cases {
         let name = format!("append_{}k_{}_vs_fio", case.kib, case.senders);
         table.figure(name, paired_ratio(&case.ours, &case.device), "ratio");

@@ -193,7 +193,7 @@ fn waiting_records(
     }
     let ratio = paired_ratio(&topped, &plain);
     table.row(format!(
-        "a page with {WAITING} records that wait: p50 {:.0} us, one without: {:.0} us, ratio {ratio:.2}",
+        "a page with {WAITING} pending records: p50 {:.0} us, one without: {:.0} us, ratio {ratio:.2}",
         topped.median(),
         plain.median()
     ));
@@ -244,13 +244,13 @@ fn background(table: &mut Table, sextant: &Path, (rounds, seconds): (u32, u32)) 
     let ratios = [paired_ratio(&coalescing, &without), paired_ratio(&all, &without)];
     let mib = |bytes: f64| bytes / f64::from(1 << 20);
     table.row(format!(
-        "appends of 4 KiB from {SENDERS} senders: p99 {:.0} us while pages are made ({pages:.0} of them), {:.0} us without, ratio {:.2}",
+        "appends of 4 KiB from {SENDERS} senders: p99 {:.0} us while pages are materialized ({pages:.0} of them), {:.0} us without, ratio {:.2}",
         coalescing.median(),
         without.median(),
         ratios[0]
     ));
     table.row(format!(
-        "  p99 {:.0} us while pages are made ({made:.0}), everything is scrubbed without end ({:.0} MiB) and a peer gets its log by gossip alone ({:.0} MiB), ratio {:.2}",
+        "  p99 {:.0} us while pages are materialized ({made:.0}), scrubbing runs continuously ({:.0} MiB) and a peer gets its log by gossip alone ({:.0} MiB), ratio {:.2}",
         all.median(),
         mib(scrubbed),
         mib(given),

@@ -44,7 +44,7 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     table.configuration = vec![
         SETTINGS.shown(),
         format!(
-            "{gib} GiB of pages, then updates until the log is full; killed, started, asked until it answers"
+            "{gib} GiB of pages, then updates until the log is full; the node is killed, restarted and polled until it answers"
         ),
     ];
     let mut writer = Writer::new(node.client()?, 1, pages, true)?;
@@ -64,7 +64,7 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     }
     let mib = f64::from(1 << 20);
     table.row(format!(
-        "{:.0} MiB of page store, {:.0} MiB of log, {pending:.0} records in no image: median {:.0} ms from start of the process to its first answer, resident {:.0} MiB",
+        "{:.0} MiB of page store, {:.0} MiB of log, {pending:.0} pending records: median {:.0} ms from start of the process to its first answer, resident {:.0} MiB",
         store / mib,
         log / mib,
         times.median(),

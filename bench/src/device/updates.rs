@@ -119,7 +119,7 @@ pub(super) fn after_a_drop(table: &mut Table, node: &Node, volume: VolumeId) -> 
     }
     let kept = node.log_files_bytes()? as f64 / MIB;
     table.row(format!(
-        "dropped: heard after {:.1} s, and {:.1} s later on disk {:.0} MiB instead of {:.0}: {kept:.0} MiB of log files to be used again ({:.0} before), {:.1} MiB of anything else",
+        "dropped: noticed after {:.1} s, and {:.1} s later on disk {:.0} MiB instead of {:.0}: {kept:.0} MiB of log files kept for reuse ({:.0} before), {:.1} MiB of anything else",
         heard.as_secs_f64(),
         (last - heard).as_secs_f64(),
         least as f64 / MIB,

@@ -79,8 +79,8 @@ impl Load {
         let attempts = self.running.join();
         let attempts = attempts.map_err(|_| BenchError::Peer("the load's thread panicked".into()))??;
         sql::block_on(async {
-            let client = sql::connect(writer).await.map_err(sql::failed("cannot read what was committed"))?;
-            check(&client, &attempts).await.map_err(sql::failed("cannot read what was committed"))?
+            let client = sql::connect(writer).await.map_err(sql::failed("cannot read the committed rows"))?;
+            check(&client, &attempts).await.map_err(sql::failed("cannot read the committed rows"))?
         })?;
         Ok(attempts.iter().fold((0, 0), |(failed, lost), of| (failed + of.failed.len(), lost + of.lost)))
     }

@@ -54,14 +54,14 @@ impl Witnesses {
         self.runtime.shutdown_background();
         let mut seen = self.seen.lock();
         let there = sql::block_on(async {
-            let failed = || sql::failed("cannot read what was counted");
+            let failed = || sql::failed("cannot read the witness counter");
             let client = sql::connect(writer).await.map_err(failed())?;
             let row = client.query_one("select n from witnessed", &[]).await.map_err(failed())?;
             Ok(row.get::<_, i64>(0))
         })?;
         if there < seen.highest {
             let highest = seen.highest;
-            seen.faults.push(format!("{highest} was acknowledged, and the row says {there}"));
+            seen.faults.push(format!("{highest} was acknowledged, but the counter row holds {there}"));
         }
         if seen.counted.is_empty() {
             return Err(BenchError::Peer("no witness was able to increment the counter".into()));

@@ -88,7 +88,7 @@ fn load(out: &mut String, report: &Report) {
         "transactions a second, second by second, all rounds one after the other",
     );
     figure(out, &latencies(report), "share of transactions (%) within a latency (ms, logarithmic)");
-    figure(out, &processor(report), "processor microseconds a transaction, by role of process");
+    figure(out, &processor(report), "CPU microseconds per transaction, by process role");
     results(out, &report.figures);
 }
 

@@ -77,5 +77,5 @@ pub(crate) fn free_ports(count: u16) -> Result<u16, BenchError> {
     bases
         .into_iter()
         .find(|base| (*base..base + count).all(free))
-        .ok_or_else(|| BenchError::Peer(format!("no {count} free ports in a row on 127.0.0.1")))
+        .ok_or_else(|| BenchError::Peer(format!("cannot find {count} consecutive free ports on 127.0.0.1")))
 }

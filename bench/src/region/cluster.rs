@@ -58,7 +58,7 @@ impl Region {
         let file: Value = serde_json::from_str(&text)
             .map_err(|error| BenchError::Peer(format!("cluster.json: {error}")))?;
         let pid = file["supervisor_pid"].as_u64().and_then(|pid| u32::try_from(pid).ok());
-        let pid = pid.ok_or_else(|| BenchError::Peer("the cluster does not run".into()))?;
+        let pid = pid.ok_or_else(|| BenchError::Peer("the cluster is not running".into()))?;
         signal("-KILL", &[pid]).map(drop)
     }
 
@@ -89,7 +89,7 @@ impl Region {
 
     /// Waits until this region's volume is streaming the other region's log.
     pub(super) fn until_follows(&self) -> Result<(), BenchError> {
-        until("the region does not follow", || {
+        until("the secondary region is not replicating", || {
             let said = self.verb(&["status", "--output", "json"])?;
             Ok((said.contains("\"state\": \"follows\""), said))
         })

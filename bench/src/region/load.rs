@@ -97,7 +97,7 @@ impl Load {
                 client.batch_execute("truncate regions").await?;
                 Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect::<HashSet<(i32, i64)>>())
             };
-            read.await.map_err(sql::failed("cannot read what was committed"))
+            read.await.map_err(sql::failed("cannot read the committed rows"))
         })?;
         if acknowledged.is_empty() {
             return Err(BenchError::Peer("no row was acknowledged".into()));

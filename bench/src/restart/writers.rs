@@ -121,7 +121,7 @@ async fn all(target: Target, shared: Arc<Shared>) -> Result<(), BenchError> {
     let mut outcome = Ok(());
     for client in running {
         let ended = client.await.map_err(|e| BenchError::Peer(format!("a client stopped: {e}")))?;
-        outcome = outcome.and(ended.map_err(sql::failed("a client of the load")));
+        outcome = outcome.and(ended.map_err(sql::failed("a workload client failed")));
     }
     outcome
 }
@@ -184,12 +184,12 @@ impl AcknowledgedCounts {
             let least = *answered as i64 * INSERTS;
             if *found < least {
                 return Some(format!(
-                    "client {client} was told of {least} rows and {found} are there: LOST COMMITS"
+                    "client {client} had {least} rows acknowledged, but {found} exist: LOST COMMITS"
                 ));
             }
             let whole = *found == least || *found == least + INSERTS;
             (!whole).then(|| {
-                format!("client {client} has {found} rows, which is no whole number of transactions")
+                format!("client {client} has {found} rows, which is not a whole number of transactions")
             })
         })
     }

@@ -61,13 +61,13 @@ fn query(n: usize, scale: f64) -> String {
 
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
     if !cfg!(feature = "tpch") {
-        let message = "this binary was built without TPC-H's data. Build it with them: cargo run --release --features tpch -- bench tpch";
+        let message = "this binary was built without TPC-H's data. Rebuild it with: cargo run --release --features tpch -- bench tpch";
         return Err(BenchError::Peer(message.to_owned()));
     }
     let scale = args.tpch_scale.unwrap_or(if args.quick { 0.01 } else { 0.1 });
     if !(0.001..=10.0).contains(&scale) {
         let message =
-            format!("--tpch-scale is {scale}; it must lie between 0.001 and 10 (about 1 GB for each 1)");
+            format!("--tpch-scale is {scale}; it must lie between 0.001 and 10 (scale 1 is about 1 GB)");
         return Err(BenchError::Peer(message));
     }
     let (rounds, _) = args.rounds();

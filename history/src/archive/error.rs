@@ -11,7 +11,7 @@ pub enum ArchiveError {
     #[error("{object} is not in the archive")]
     Missing { object: String },
     /// The object ends before the end of the requested byte range.
-    #[error("{object} is cut short: it ends before byte {end}")]
+    #[error("{object} is truncated: it ends before byte {end}")]
     Short {
         object: String,
         /// The end offset of the requested range.
@@ -25,7 +25,7 @@ pub enum ArchiveError {
         why: String,
     },
     /// The request failed or timed out, and may or may not have taken effect.
-    #[error("the archive gave no clear answer for {object}: {why}")]
+    #[error("the archive request for {object} failed, and may or may not have taken effect: {why}")]
     Unclear {
         object: String,
         /// The error message from the object store or its client library.
@@ -43,7 +43,7 @@ pub enum ArchiveError {
     },
     /// The volume is encrypted, and none of this process's archive keys can unwrap its key.
     #[error(
-        "{folder} in the archive is protected by another key than the one that this process has for the archive. With the right key \
+        "{folder} in the archive is protected by another key, not this process's archive key. With the right key \
          the volume can be read: configure that key, or add it to the key file on a separate line"
     )]
     WrongKey {
@@ -52,7 +52,7 @@ pub enum ArchiveError {
     },
     /// The volume's objects are encrypted, but its wrapped key is missing from the archive.
     #[error(
-        "objects of {folder} are encrypted, and the key in that folder of the archive is gone. Without it they cannot be read: \
+        "objects of {folder} are encrypted, but their key is missing from that archive folder. Without it they cannot be read: \
          restore the key object from a backup"
     )]
     KeyGone {
@@ -76,15 +76,15 @@ pub enum ArchiveError {
     },
     /// The location lacks the marker object of the expected archive, for example because a share is not mounted.
     #[error(
-        "the archive is not where it was: {why}, so nothing is written there. Mount it again. If it is lost for good, \
-         `sextant history init` begins a new one"
+        "the expected archive is not at its address: {why}, so nothing is written there. Mount it again. If it is lost for good, \
+         `sextant history init` creates a new archive"
     )]
     Unidentified {
         /// Whether the marker is missing, damaged, or that of another archive.
         why: &'static str,
     },
     /// The object store is reachable but lacks a guarantee that archiving relies on.
-    #[error("this store cannot keep a history: {why}")]
+    #[error("this object store cannot be used as an archive: {why}")]
     Unsuitable {
         /// The guarantee that the store violated.
         why: &'static str,

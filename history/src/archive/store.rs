@@ -73,7 +73,7 @@ fn cloud(url: &Url, settings: impl Iterator<Item = (String, String)>) -> Result<
 
 #[cfg(not(feature = "clouds"))]
 fn cloud(_: &Url, _: impl Iterator<Item = (String, String)>) -> Result<StoredArchive, String> {
-    Err("this build keeps archives in folders alone (feature `clouds`)".to_owned())
+    Err("this build supports only folder archives; object stores need the feature `clouds`".to_owned())
 }
 
 /// Deletes the staging files of the `object_store` library (`NAME#NUMBER`) that were last modified before `before`.
@@ -162,7 +162,7 @@ impl StoredArchive {
                 created => return created.map(drop),
             }
         }
-        let why = "the store reports a conflict with another write, and does not have the object".to_owned();
+        let why = "the store reports a conflict with another write, but the object does not exist".to_owned();
         Err(ArchiveError::Unclear { object: object.to_owned(), why })
     }
 

@@ -20,10 +20,10 @@ pub enum FoldError {
     #[error(transparent)]
     Read(#[from] ReadError),
     /// The entries of the input runs do not form a valid run.
-    #[error("runs do not fit together: {0}")]
+    #[error("the archive runs to merge are inconsistent: {0}")]
     Write(#[from] WriteError),
     /// The runs are not adjacent runs of one protection group.
-    #[error("only neighbouring runs of one group can be folded, but {above} does not follow {below}")]
+    #[error("only adjacent runs of one protection group can be merged, but {above} does not follow {below}")]
     Apart {
         /// The earlier of the two runs.
         below: Box<RunId>,
@@ -31,7 +31,7 @@ pub enum FoldError {
         above: Box<RunId>,
     },
     /// No input runs were given.
-    #[error("there is no run to fold")]
+    #[error("there are no archive runs to merge")]
     Nothing,
 }
 

@@ -20,7 +20,7 @@ pub enum DocumentFault {
     #[error("is not an archive document")]
     Foreign,
     /// The checksum does not match.
-    #[error("is damaged: its checksum is {stored} but its bytes give {computed}")]
+    #[error("is damaged: its checksum is {stored} but the computed checksum is {computed}")]
     Damaged {
         /// The checksum stored in the document.
         stored: String,
@@ -28,13 +28,13 @@ pub enum DocumentFault {
         computed: String,
     },
     /// The object exceeds the maximum document size.
-    #[error("has {bytes} bytes, more than the {DOCUMENT_MAX} that are read")]
+    #[error("has {bytes} bytes, more than the limit of {DOCUMENT_MAX}")]
     TooLong {
         /// The object's size.
         bytes: u64,
     },
     /// The document has a format version that this build does not support.
-    #[error("has format {format}, which this build does not know: read it with a later one")]
+    #[error("has format {format}, which this build does not support: use a newer version of Sextant")]
     Format {
         /// The format version in the document.
         format: u64,

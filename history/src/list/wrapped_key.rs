@@ -35,7 +35,7 @@ impl WrappedKey {
             true => Ok(key),
             false => {
                 let why =
-                    format!("objects are encrypted with {}, which this build does not know", key.cipher);
+                    format!("objects are encrypted with {}, which this build does not support", key.cipher);
                 Err(DocumentFault::Wrong { why })
             }
         }

@@ -11,7 +11,7 @@ use crate::run::ReadError;
 #[non_exhaustive]
 pub enum PageHistoryError {
     /// The log is not archived up to the requested LSN yet. Ask the archiving node to finish its run, then read the newest list.
-    #[error("{page:?} as of {point:?} needs {last:?}, but the archive reaches {archived:?} only")]
+    #[error("{page:?} as of {point:?} needs {last:?}, but the archive ends at {archived:?}")]
     NotArchived {
         page: PageId,
         /// The requested LSN.

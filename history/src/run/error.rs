@@ -25,13 +25,13 @@ pub enum RunFault {
         found: [u8; 4],
     },
     /// The run was written by a newer build, in an unknown format version.
-    #[error("has format {version}, which this build does not know: read it with a later one")]
+    #[error("has format {version}, which this build does not support: use a newer version of Sextant")]
     Version {
         /// The format version in the run's header.
         version: u32,
     },
     /// The object is a valid run, but not the requested one.
-    #[error("is another run: it has {found} where {wanted} was expected")]
+    #[error("is not the requested run: it has {found} where {wanted} was expected")]
     Another {
         /// The identity in the run's header.
         found: Box<RunId>,
@@ -63,7 +63,7 @@ impl RunFault {
 #[non_exhaustive]
 pub enum WriteError {
     /// An entry is a duplicate, or is out of order by page and LSN.
-    #[error("entry {lsn:?} of {page:?} comes after a later one, or twice")]
+    #[error("entry {lsn:?} of {page:?} is out of order or duplicated")]
     Order { page: PageId, lsn: Lsn },
     /// A record lies outside the run's LSN range.
     #[error("record {lsn:?} of {page:?} is not in ({from:?}, {to:?}]")]
@@ -89,7 +89,7 @@ pub enum WriteError {
         needs: Lsn,
     },
     /// An image is not known to be complete up to the run's start.
-    #[error("the image of {page:?} has all records up to {complete:?} only, but the run begins at {from:?}")]
+    #[error("gap in the archived log: the image of {page:?} is complete up to {complete:?}, but the run begins at {from:?}")]
     OldImage {
         page: PageId,
         /// The LSN up to which the image is known to include all of the page's records.
@@ -104,7 +104,7 @@ pub enum WriteError {
     #[error("image {lsn:?} of {page:?}: {source}")]
     Image { page: PageId, lsn: Lsn, source: PageError },
     /// The run's index tables would be larger than a reader accepts.
-    #[error("the run's tables would have {bytes} bytes, over the limit of {limit}: make it smaller")]
+    #[error("the run's tables would have {bytes} bytes, over the limit of {limit}: write a smaller run")]
     TooLarge {
         /// The size of the tables.
         bytes: u64,

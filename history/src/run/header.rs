@@ -80,7 +80,7 @@ impl RunHeader {
         }
         let (header, crc) = header(&mut reader).map_err(cut)?;
         if crc != checksum(bytes) {
-            return Err(RunFault::damaged(0, "the header's checksum does not match its bytes"));
+            return Err(RunFault::damaged(0, "the header's checksum does not match its contents"));
         }
         if version != RUN_VERSION {
             return Err(RunFault::Version { version });

@@ -50,7 +50,7 @@ impl Run {
     pub async fn open(archive: &dyn Archive, object: &str, id: RunId, size: u64) -> Result<Run, ReadError> {
         let fault = |fault: RunFault| fault.of(object);
         if size < (RUN_HEADER + TRAILER) as u64 {
-            return Err(fault(RunFault::damaged(size, "it is shorter than any run")).into());
+            return Err(fault(RunFault::damaged(size, "it is shorter than the minimum size of a run")).into());
         }
         let start = size.saturating_sub(END);
         let mut end = archive.read(object, start..size).await?;
@@ -150,7 +150,7 @@ impl Run {
         for chunk in self.tables.chunks.get(chunks).unwrap_or(&[]) {
             let end = offset + chunk.bytes as usize;
             let fault = |what| RunFault::damaged(place.start + offset as u64, what).of(&self.object);
-            let packed = bytes.get(offset..end).ok_or_else(|| fault("a chunk is cut short"))?;
+            let packed = bytes.get(offset..end).ok_or_else(|| fault("a chunk is truncated"))?;
             entries.extend(unpack(chunk, packed).map_err(fault)?);
             offset = end;
         }
@@ -200,10 +200,10 @@ fn unpack(chunk: &ChunkIndexEntry, packed: &[u8]) -> Result<Vec<Entry>, &'static
     if crc32c::crc32c(packed) != chunk.crc {
         return Err("a chunk's checksum does not match its bytes");
     }
-    let plain = zstd::bulk::decompress(packed, CHUNK_MAX).map_err(|_| "a chunk cannot be unpacked")?;
+    let plain = zstd::bulk::decompress(packed, CHUNK_MAX).map_err(|_| "a chunk cannot be decompressed")?;
     let entries = entry::entries(&Bytes::from(plain)).map_err(|_| "an entry is malformed")?;
     match entries.first() {
         Some(first) if (first.page, first.lsn) == (chunk.page, chunk.lsn) => Ok(entries),
-        _ => Err("a chunk does not begin as the chunk table says"),
+        _ => Err("a chunk's first entry does not match the chunk table"),
     }
 }

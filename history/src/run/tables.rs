@@ -194,26 +194,26 @@ fn counts(trailer: &[u8]) -> Result<[usize; 3], DecodeError> {
 
 /// Validates the trailer of a run of `size` bytes, and returns the offset at which its tables begin.
 pub(super) fn tables_at(end: &[u8], size: u64) -> Result<u64, RunFault> {
-    let short = || RunFault::damaged(size, "it is shorter than any run");
+    let short = || RunFault::damaged(size, "it is shorter than the minimum size of a run");
     let trailer = &end[end.len().checked_sub(TRAILER).ok_or_else(short)?..];
     let limit = size.checked_sub((TRAILER + RUN_HEADER) as u64).ok_or_else(short)? + RUN_HEADER as u64;
     let magic = [trailer[40], trailer[41], trailer[42], trailer[43]];
     if magic != RUN_MAGIC {
         return Err(RunFault::Magic { at: size - 4, found: magic });
     }
-    let bad = |_: DecodeError| RunFault::damaged(limit, "its last bytes are malformed");
+    let bad = |_: DecodeError| RunFault::damaged(limit, "its trailer is malformed");
     let mut reader = Reader::new(trailer);
     let (mut start, mut next) = (None, None);
     for entry in [CHUNK_ENTRY, PAGE_ENTRY, TIME_ENTRY] {
         let (offset, count) = (reader.u64().map_err(bad)?, reader.u32().map_err(bad)?);
         start = start.or(Some(offset));
         if next.is_some_and(|next| next != offset) {
-            return Err(RunFault::damaged(limit, "its last bytes place the tables apart from one another"));
+            return Err(RunFault::damaged(limit, "its trailer has table offsets that are not contiguous"));
         }
         next = offset.checked_add(u64::from(count) * entry as u64);
     }
     match start {
         Some(at) if at >= RUN_HEADER as u64 && next == Some(limit) && limit - at <= TABLES_MAX => Ok(at),
-        _ => Err(RunFault::damaged(limit, "its last bytes place the tables outside of it")),
+        _ => Err(RunFault::damaged(limit, "its trailer has table offsets that are out of range")),
     }
 }

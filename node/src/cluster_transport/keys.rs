@@ -137,14 +137,14 @@ fn check(
         Ok(_) => Ok(()),
         Err(rustls::Error::InvalidCertificate(error)) => Err(match error {
             CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
-                "has ended, or its authority has. Renew it: `sextant certs issue --renew`".to_owned()
+                "has expired, or its certificate authority has. Renew it: `sextant certs issue --renew`".to_owned()
             }
             // The CAs of different clusters have the same name but different keys, which shows up as a bad signature.
             CertificateError::UnknownIssuer | CertificateError::BadSignature => {
-                format!("was not issued by the authority in {AUTHORITY} beside it")
+                format!("was not issued by the authority in {AUTHORITY} in the same folder")
             }
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
-                format!("is not for the name {NAME}, which every process of a cluster has")
+                format!("is not valid for the name {NAME}, which every cluster certificate must have")
             }
             other => other.to_string(),
         }),

@@ -142,7 +142,7 @@ pub fn is_on() -> bool {
 pub fn warn_if_open(listen: SocketAddr) {
     if !is_required() && !listen.ip().is_loopback() {
         tracing::warn!(
-            "whoever reaches {listen} can read, change and delete everything. Keep it on a private network, or give all processes a \
+            "cluster connections are not authenticated: anyone who can reach {listen} can read, change and delete everything. Keep it on a private network, or give all processes a \
              certificate (tls_dir)"
         );
     }

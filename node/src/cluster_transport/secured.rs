@@ -104,7 +104,7 @@ impl Secured {
             return if owed <= offered {
                 Ok(owed)
             } else {
-                Err(io::Error::other("a write was given up half-way"))
+                Err(io::Error::other("an earlier TLS write was abandoned before it completed"))
             };
         }
         let written = session.tls.writer().write_vectored(parts)?;

@@ -64,7 +64,7 @@ impl DataKey {
         let stored: Stored = serde_json::from_slice(&stored).map_err(|error| damaged(error.to_string()))?;
         if stored.version != VERSION || stored.cipher != CIPHER {
             let what =
-                format!("version {} with {} is not known to this program", stored.version, stored.cipher);
+                format!("key file version {} with cipher {} is not supported by this build", stored.version, stored.cipher);
             return Err(damaged(what));
         }
         let mut wrapped = [0; WRAPPED];

@@ -29,12 +29,12 @@ use std::path::{Path, PathBuf};
 pub enum KeyError {
     /// The file with the master key cannot be read.
     #[error(
-        "cannot read the encryption key in {path}: {source}. Data that it protects stays unreadable until it is back"
+        "cannot read the encryption key in {path}: {source}. Data that it protects stays unreadable until the key is restored"
     )]
     File { path: PathBuf, source: io::Error },
     /// The master key command failed.
     #[error(
-        "the command for the encryption key {what}. Its output is not shown, for it may hold the key: run it by hand to see what \
+        "the command for the encryption key {what}. Its output is not shown, because it may contain the key: run it by hand to see what \
          is wrong. Data that the key protects stays unreadable until then"
     )]
     Command {
@@ -51,25 +51,25 @@ pub enum KeyError {
     },
     /// The master key is not the one that protects the folder.
     #[error(
-        "the encryption key given is not the one that protects the data in {dir}. The data is whole, but only the right key makes it \
-         readable: give that one. If it is lost for good, give this process an empty folder; the other copies have the data"
+        "the encryption key given is not the one that protects the data in {dir}. The data is intact, but only the right key makes it \
+         readable: configure that key. If it is lost for good, give this process an empty folder; the other copies have the data"
     )]
     Wrong { dir: PathBuf },
     /// The folder is encrypted, but no key was configured.
     #[error(
-        "the data in {dir} is encrypted, and no key was given. It is whole: name its key with encryption_key_file or \
+        "the data in {dir} is encrypted, and no key was given. The data is intact: specify its key with encryption_key_file or \
          encryption_key_command"
     )]
     Missing { dir: PathBuf },
     /// A key was configured, but the folder holds unencrypted data.
     #[error(
-        "an encryption key was given, but the data in {dir} was written without one, and stays as it is. A folder is encrypted from \
-         its beginning or not at all: give this process an empty one, which the other copies fill, or no key"
+        "an encryption key was given, but the data in {dir} was written without one, and was not changed. A folder can be encrypted only \
+         when it is created: start with no key, or give this process an empty folder, which is filled from the other copies"
     )]
     Plain { dir: PathBuf },
     /// The file with the wrapped keys is unusable.
     #[error(
-        "{path} is damaged: {what}. Without it the data beside it cannot be read: bring it back from a copy"
+        "{path} is damaged: {what}. The data in its folder cannot be read without this file: restore it from a backup"
     )]
     Damaged {
         path: PathBuf,

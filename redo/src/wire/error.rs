@@ -27,25 +27,25 @@ pub enum SegmentError {
     #[error("no segment {segment:?} on this node")]
     UnknownSegment { segment: SegmentId },
     /// The segment lacks log below the read point. Try another copy.
-    #[error("segment is complete to {scl} only; ask another copy")]
+    #[error("segment is complete only up to LSN {scl}; read from another copy")]
     NotComplete {
         /// Segment complete LSN.
         scl: Lsn,
     },
     /// The page versions at this read point have been garbage collected.
-    #[error("read point is below {pgmrpl}, the oldest that is still kept")]
+    #[error("read point is below {pgmrpl}, the oldest LSN that is still retained")]
     ReadPointTooOld {
         /// Lowest LSN that can be read.
         pgmrpl: Lsn,
     },
     /// The stored bytes are damaged. The copy is not served; ask another one.
-    #[error("damaged on this node: {what}; ask another copy")]
+    #[error("data is damaged on this node: {what}; read from another copy")]
     Damaged {
         /// A description of the damage and its location.
         what: String,
     },
     /// The device is full. New log is rejected until space is freed, but reads continue.
-    #[error("device full: no log is accepted until space returns; reads go on")]
+    #[error("device full: log writes are rejected until space is freed; reads continue")]
     DeviceFull,
     /// Too many requests are queued. Nothing was written; try again later.
     #[error("overloaded: try again")]

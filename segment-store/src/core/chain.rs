@@ -40,7 +40,7 @@ pub struct BatchTruncation {
 
 /// The error for a truncation range that would void a record that the writer declared durable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("record {lsn} of epoch {epoch} would become void, but everything at or below {vdl} was durable")]
+#[error("record {lsn} of epoch {epoch} would be truncated, but everything at or below {vdl} was durable")]
 pub struct ChainError {
     lsn: Lsn,
     epoch: VolumeEpoch,

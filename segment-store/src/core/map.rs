@@ -47,7 +47,7 @@ pub struct MapBlock {
 /// The error for a map block with an unexpected checksum, magic or block number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "block {} of the page map has checksum {computed:#010x}, not {:#010x}, or is another one",
+    "block {} of the page map has checksum {computed:#010x}, not {:#010x}, or is the wrong block",
     wanted.number,
     wanted.crc
 )]

@@ -148,7 +148,7 @@ impl Segment {
         match self.kind {
             SegmentKind::Full => Ok(()),
             SegmentKind::Tail => Err(SegmentError::BadRequest {
-                what: "this segment is a tail: it has log and no pages; ask a full one".into(),
+                what: "this segment is a tail: it stores log but no pages; read from a full segment".into(),
             }),
         }
     }
@@ -294,7 +294,7 @@ impl Segment {
         self.check_current(epochs)?;
         let volume = self.door.volume;
         if header.epoch > volume {
-            let what = format!("a batch of volume epoch {} from a sender of epoch {volume}", header.epoch);
+            let what = format!("the batch has volume epoch {}, which is newer than the sender's epoch {volume}", header.epoch);
             return Err(SegmentError::BadRequest { what });
         }
         if !self.is_cleared_for(header.epoch) {
@@ -328,7 +328,7 @@ impl Segment {
         self.check_current(epochs)?;
         let bad = |what: String| SegmentError::BadRequest { what };
         if ranges.len() > RANGES_MAX {
-            return Err(bad(format!("{} truncation ranges are more than {RANGES_MAX}", ranges.len())));
+            return Err(bad(format!("{} truncation ranges exceed the limit of {RANGES_MAX}", ranges.len())));
         }
         if let Some(range) = ranges.iter().find(|r| r.epoch > epochs.volume || r.from > r.to) {
             return Err(bad(format!("impossible truncation range {range:?}")));

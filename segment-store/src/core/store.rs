@@ -231,7 +231,7 @@ impl Store {
         self.take_over(&request, out);
         match request {
             Request::Hello { .. } => {
-                Err(SegmentError::BadRequest { what: "Hello comes once, first on a connection".into() })
+                Err(SegmentError::BadRequest { what: "Hello is allowed only as the first request on a connection".into() })
             }
             Request::Append(append) => self.admit_append(ticket, &append, out),
             Request::ReadPage { segment, epochs, page, read_point, required_scl } => {
@@ -317,7 +317,7 @@ impl Store {
             Batch::decode(&append.batch).map_err(|e| SegmentError::BadRequest { what: e.to_string() })?;
         if batch.header().segment != append.segment || batch.bytes().len() != append.batch.len() {
             return Err(SegmentError::BadRequest {
-                what: "the batch is of another segment, or has bytes behind it".into(),
+                what: "the batch belongs to another segment, or has trailing bytes".into(),
             });
         }
         let admission = slot.segment.admit_append(append.epochs, batch.header())?;
@@ -340,7 +340,7 @@ impl Store {
         // If the segment already exists, open it, so that it has the sender's epochs just as a new one would.
         let entry = match self.slot(id).ok() {
             Some(slot) if slot.segment.kind() != kind => {
-                let what = format!("the segment is there already and is a {} one", slot.segment.kind());
+                let what = format!("the segment already exists as a {} segment", slot.segment.kind());
                 return Err(SegmentError::BadRequest { what });
             }
             Some(slot) => slot.segment.admit_open(epochs)?.then_some(Entry::Epochs(id, epochs)),

@@ -80,7 +80,7 @@ pub(super) fn open_direct(path: &Path) -> io::Result<File> {
     options.read(true).write(true);
     match options.clone().custom_flags(libc::O_DIRECT).open(path) {
         Err(error) if error.raw_os_error() == Some(libc::EINVAL) => {
-            tracing::warn!(path = %path.display(), "no direct I/O on this file system; going through the page cache");
+            tracing::warn!(path = %path.display(), "this file system does not support direct I/O; using the page cache");
             options.open(path)
         }
         opened => opened,

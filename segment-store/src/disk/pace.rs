@@ -57,7 +57,7 @@ impl Pace {
         let mut state = self.state.lock();
         while state.due <= made {
             if state.given_up {
-                return Err(io::Error::new(io::ErrorKind::Interrupted, "the file is no longer wanted"));
+                return Err(io::Error::new(io::ErrorKind::Interrupted, "the file is no longer needed"));
             }
             state.waits_at = Some(made);
             self.moved.wait(&mut state);

@@ -111,7 +111,7 @@ impl Registered {
             (place < places.end).then_some(place)
         })?;
         if let Err(error) = update(ring, place, slab.start(), SLAB_BYTES) {
-            tracing::debug!(%error, place, "no more memory is locked for the log; what goes beyond is pinned for each write");
+            tracing::debug!(%error, place, "cannot lock more memory for log buffers; additional buffers are pinned for each write");
             places.free.push(place);
             return None;
         }

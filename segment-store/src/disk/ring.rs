@@ -186,7 +186,7 @@ impl Ring {
                 std::thread::sleep(RETRY);
             }
         }
-        Err(io::Error::new(io::ErrorKind::ResourceBusy, "the ring's queue stays full"))
+        Err(io::Error::new(io::ErrorKind::ResourceBusy, "the io_uring submission queue is still full after retries"))
     }
 
     fn queue(&self, entry: squeue::Entry) {

@@ -81,7 +81,7 @@ impl Stream {
 
     /// Fills the buffer on the background thread. Fails if that thread has exited.
     pub(super) async fn read(&self, file: Arc<File>, offset: u64, into: AlignedBuf) -> Transfer {
-        let gone = || io::Error::other("the thread for background reads is gone");
+        let gone = || io::Error::other("the thread for background reads has exited");
         let (done, waiting) = oneshot::channel();
         match self.line.send(Read { file, offset, into, done }).await {
             Ok(()) => waiting.await.unwrap_or_else(|_| (Err(gone()), AlignedBuf::zeroed(1))),

@@ -53,7 +53,7 @@ async fn rebuild_from_peers(
             METRICS.scrub_repaired.with_label_values(&["map"]).inc();
             tracing::warn!(
                 ?segment, number = lost.number, pages = images.len(), %peer,
-                "a lost block of the page map was rebuilt with a peer's pages"
+                "a lost block of the page map was rebuilt from a peer's pages"
             );
             return Ok(());
         }

@@ -115,7 +115,7 @@ fn verify_images(came: &PagesReply, from: PageId) -> Result<Vec<(PageId, Page)>,
         page::verify(&image.0, number).map_err(|error| error.to_string())?;
         let behind = came.next.is_some_and(|next| number >= next);
         if number < expected || behind || image.lsn() == Lsn::ZERO || image.lsn() > came.pgmrpl {
-            return Err(format!("{image:?} does not belong into this part of a copy as of {}", came.point));
+            return Err(format!("{image:?} does not belong in this part of a copy as of {}", came.point));
         }
         expected = PageId(number.0 + 1);
         pages.push((number, image));

@@ -196,7 +196,7 @@ async fn fetch_log(
     let most = health.options.burst();
     let (mut bytes, mut part) = (0, part_above(after).await?);
     if part.batches.is_empty() {
-        return Err(wrong(peer, format!("no log above {after}, though it is complete to {up_to}")));
+        return Err(wrong(peer, format!("it returned no log above {after}, although it is complete up to {up_to}")));
     }
     loop {
         let last = part.last;
@@ -257,7 +257,7 @@ pub(super) fn take_batch(batches: &mut Bytes) -> Result<Option<(BatchHeader, Byt
     }
     let header = BatchHeader::decode(batches).map_err(|error| error.to_string())?;
     if batches.len() < header.total_len() {
-        return Err("a batch is cut short".into());
+        return Err("a batch is truncated".into());
     }
     let batch = batches.split_to(header.total_len());
     Ok(Some((header, batch)))

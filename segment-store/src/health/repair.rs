@@ -94,7 +94,7 @@ async fn repair_and_report(health: &Rc<Health>, key: RepairKey) -> bool {
             if health.repairs.failed(key) {
                 tracing::error!(
                     ?segment, page = %number, %error,
-                    "a damaged page cannot be repaired yet; it is not served here, other copies have it"
+                    "a damaged page cannot be repaired yet; this node does not serve it, but other copies have it"
                 );
             }
             false
@@ -156,7 +156,7 @@ async fn replace_image(
     let peer =
         health.with_a_peer(peers, async |peer| fetch_image(health, segment, number, at, peer).await).await?;
     METRICS.scrub_repaired.with_label_values(&["page"]).inc();
-    tracing::warn!(?segment, page = %number, %peer, "a damaged page was replaced by a peer's");
+    tracing::warn!(?segment, page = %number, %peer, "a damaged page was replaced by a peer's copy");
     Ok(())
 }
 
@@ -196,7 +196,7 @@ pub(super) async fn replace_batch(
     METRICS.scrub_repaired.with_label_values(&["log"]).inc();
     tracing::warn!(
         ?segment, first = %stored.first, last = %stored.last, %peer,
-        "damaged log was replaced by a peer's"
+        "damaged log was replaced by a peer's copy"
     );
     Ok(())
 }
@@ -224,11 +224,11 @@ async fn fetch_batch(
     let batch = Batch::decode(&bytes).map_err(|error| wrong(peer, error.to_string()))?;
     let header = batch.header();
     if header.segment != segment || (header.first, header.last) != (stored.first, stored.last) {
-        return Err(wrong(peer, "it holds that log in other batches"));
+        return Err(wrong(peer, "its copy of that log has different batch boundaries"));
     }
     // The batch is valid only under the epochs of the request, and the volume may have been reopened since.
     if health.standing(segment).is_none_or(|now| now.state.epochs != epochs) {
-        return Err(wrong(peer, "the epoch has changed meanwhile"));
+        return Err(wrong(peer, "the epoch changed during the repair"));
     }
     health.loopback.write(Entry::Batch(batch)).await?;
     Ok(())

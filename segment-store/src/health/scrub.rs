@@ -118,12 +118,12 @@ async fn repair_block(health: &Rc<Health>, segment: SegmentId, block: MapBlock, 
     };
     if again {
         METRICS.scrub_repaired.with_label_values(&["map"]).inc();
-        tracing::warn!(?segment, number, %error, "a damaged block of the page map is written anew");
+        tracing::warn!(?segment, number, %error, "rewriting a damaged block of the page map");
     } else if let Err(failed) = super::blocks::rebuild_block(health, segment, block).await {
         METRICS.scrub_unrepairable.inc();
         tracing::error!(
             ?segment, number, %error, %failed,
-            "a block of the page map is damaged; its pages are not served here until a peer has helped"
+            "a block of the page map is damaged; its pages are not served here until it is rebuilt from a peer"
         );
     }
 }
@@ -133,7 +133,7 @@ async fn verify_page(health: &Rc<Health>, segment: SegmentId, page: PageId, base
     METRICS.scrub_pages.inc();
     let Err(error) = read else { return };
     METRICS.scrub_bad.with_label_values(&["page"]).inc();
-    tracing::error!(?segment, %error, "scrubbing found a damaged page; a peer is asked for it");
+    tracing::error!(?segment, %error, "scrubbing found a damaged page; fetching it from a peer");
     if let Some(told) = repair::start(health, (segment, page)) {
         // The repair task logs the outcome.
         let _ = told.await;
@@ -158,7 +158,7 @@ async fn scrub_log_files(health: &Rc<Health>, bad: &mut BTreeSet<u32>) {
             METRICS.scrub_bad.with_label_values(&["log"]).inc();
             tracing::error!(
                 file = %file_name(number), offset = damage[0].start,
-                "scrubbing found a damaged log file; what is still needed of it is written once more"
+                "scrubbing found a damaged log file; rewriting the batches that are still needed"
             );
         }
         let mut mended = true;

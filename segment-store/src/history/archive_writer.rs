@@ -76,7 +76,7 @@ pub(crate) enum HistoryError {
     Superseded,
     #[error("the thread that writes to the archive has ended")]
     Gone,
-    #[error("it is not known whether the volume is encrypted: {0}")]
+    #[error("cannot determine whether the volume is encrypted: {0}")]
     Unsure(#[from] MetaError),
     /// This refusal has already been logged and recorded in the archive.
     #[error("the volume is encrypted, and this node has no key for its archive")]
@@ -266,7 +266,7 @@ impl ArchiveWriter {
                 let now = (self.clock)();
                 if said.is_none_or(|at| now >= at + REFUSED_S) {
                     tracing::error!(
-                        %volume, "the volume is encrypted, and nothing of it is archived by this node. {error}"
+                        %volume, "cannot archive this encrypted volume on this node: {error}"
                     );
                     refuse(&*archive, of, self.node).await?;
                     self.refused.borrow_mut().insert(volume, now);

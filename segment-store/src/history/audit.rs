@@ -81,7 +81,7 @@ impl ArchiveWriter {
         let (mut lost, mut read) = (Vec::new(), 0);
         for run in &ours.document.runs {
             let Some(object) = objects.get(&run.object[..]).filter(|object| object.bytes >= run.bytes) else {
-                lost.push((run.clone(), format!("{} is missing or cut short", group.object(&run.object))));
+                lost.push((run.clone(), format!("{} is missing or truncated", group.object(&run.object))));
                 continue;
             };
             let anew = Scrubbed { modified: object.modified, began: now, next: Some(0) };
@@ -109,7 +109,7 @@ impl ArchiveWriter {
         } else {
             tracing::warn!(
                 ?segment,
-                "the newest list is missing from the archive or damaged; it is written again"
+                "the newest list is missing from the archive or damaged; rewriting it"
             );
             self.publish(segment, Newest { number: ours.number + 1, ..ours }).await?
         };

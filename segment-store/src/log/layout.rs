@@ -43,13 +43,13 @@ pub struct LogIdentity {
 #[non_exhaustive]
 pub enum LayoutError {
     /// No header starts here.
-    #[error("no log header here")]
+    #[error("no log header at this offset")]
     Magic,
     /// The header or its group is truncated.
     #[error("malformed: {0}")]
     Malformed(#[from] DecodeError),
     /// Damaged, or never completely written.
-    #[error("checksum is {stored:#010x} but the bytes give {computed:#010x}")]
+    #[error("checksum is {stored:#010x} but the computed checksum is {computed:#010x}")]
     Checksum {
         /// The checksum stored in the header.
         stored: u32,
@@ -57,7 +57,7 @@ pub enum LayoutError {
         computed: u32,
     },
     /// The file was written by a newer version of the program.
-    #[error("log format version {found} is not known to this program")]
+    #[error("log format version {found} is not supported by this build")]
     Version {
         /// The format version in the header.
         found: u32,

@@ -78,7 +78,7 @@ impl NodeLog {
 
     /// Reads `len` bytes at an address from the disk, unchecked.
     async fn read_disk(&self, at: LogAddress, len: usize) -> Result<Bytes, SegmentError> {
-        let file = self.hot.borrow().file(at.file()).ok_or_else(|| damaged(at, "the file is gone"))?;
+        let file = self.hot.borrow().file(at.file()).ok_or_else(|| damaged(at, "the log file no longer exists"))?;
         let start = align_down(u64::from(at.offset()));
         let head = (u64::from(at.offset()) - start) as usize;
         let buffer = AlignedBuf::for_overwrite(align_up(head + len));
@@ -96,7 +96,7 @@ impl NodeLog {
         let bytes = self.read_disk(at, len as usize).await?;
         match Batch::decode(&bytes) {
             Ok(batch) if batch.bytes().len() == len as usize => Ok(bytes),
-            Ok(_) => Err(damaged(at, "another batch lies there")),
+            Ok(_) => Err(damaged(at, "a different batch is stored at this offset")),
             Err(error) => Err(damaged(at, error)),
         }
     }
@@ -143,7 +143,7 @@ impl NodeLog {
             Ok(bytes) => Ok(bytes),
             Err(error) => {
                 METRICS.error("read_again");
-                tracing::warn!(%error, "a record is read once more");
+                tracing::warn!(%error, "retrying the read of a log record");
                 read().await
             }
         }

@@ -234,7 +234,7 @@ pub(crate) async fn read_list(
             let bytes = bytes.map_err(|source| store::unreadable_slot(piece.slot, source))?;
             let left = len.saturating_sub(list.len() as u64).min(PAGE_SIZE as u64) as usize;
             if crc32c::crc32c(&bytes[..left]) != piece.crc {
-                let what = "a piece of the list of pending records has another checksum".into();
+                let what = "a piece of the list of pending records has a wrong checksum".into();
                 return Err(store::damaged_slot(piece.slot, what));
             }
             list.extend_from_slice(&bytes[..left]);
@@ -247,7 +247,7 @@ fn report_lost_block(store: &mut Store, segment: SegmentId, block: MapBlock, err
     METRICS.scrub_bad.with_label_values(&["map"]).inc();
     tracing::error!(
         ?segment, %error,
-        "a block of the page map is damaged; its pages are not served here until it is rebuilt from a peer's"
+        "a block of the page map is damaged; its pages are not served here until it is rebuilt from a peer's pages"
     );
     if let Some(slot) = store.segment_mut(segment) {
         slot.pages.map_mut().disbelieve(block, error);

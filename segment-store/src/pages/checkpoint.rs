@@ -155,7 +155,7 @@ pub(crate) fn decode(
     let (body, crc) = bytes.split_last_chunk::<4>().ok_or_else(|| damaged("it is too short".into()))?;
     let (stored, computed) = (u32::from_le_bytes(*crc), crc32c::crc32c(body));
     if stored != computed {
-        return Err(damaged(format!("checksum is {stored:#010x} but its bytes give {computed:#010x}")));
+        return Err(damaged(format!("checksum is {stored:#010x} but the computed checksum is {computed:#010x}")));
     }
     let head = match decode_body(body, store) {
         Err(DecodeError::UnknownTag { what: "checkpoint version", tag }) => {
@@ -204,7 +204,7 @@ fn decode_body(body: &[u8], store: &mut Store) -> Result<CheckpointHead, DecodeE
     }
     r.finish()?;
     if scan.file < file || scan.sequence == 0 {
-        return Err(DecodeError::OutOfRange { what: "place in the log" });
+        return Err(DecodeError::OutOfRange { what: "log position" });
     }
     let list = PendingList { from: scan, pieces, bytes };
     Ok(CheckpointHead { identity, start: LogStart { file, reached, applied, scan }, sequences, list })

@@ -27,7 +27,7 @@ impl FailedPages {
     /// Records and logs that a page could not be materialized.
     pub(super) fn add(&self, key: PageKey, error: &SegmentError) {
         METRICS.error("materialise");
-        tracing::error!(%error, page = %key.1, "a page image cannot be made on this node; its log is kept");
+        tracing::error!(%error, page = %key.1, "cannot materialize a page on this node; its log is retained");
         self.pages.borrow_mut().insert(key);
     }
 

@@ -86,7 +86,7 @@ impl NodePages {
     pub(super) fn on_device_full(&self, outage: &Outage, what: &str) {
         METRICS.error("disk_full");
         if outage.begin(self.context.host.now()) {
-            tracing::warn!("no space for {what}; the log is kept until space returns");
+            tracing::warn!("no space for {what}; the log is retained until space is freed");
         }
         self.full_until.set(Some(self.context.host.now() + FULL_RETRY));
     }

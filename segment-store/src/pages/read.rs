@@ -171,7 +171,7 @@ impl PageReader {
             Err(ReplayError::Damaged(error)) => Err(error),
             Err(ReplayError::Records(_)) => {
                 let what =
-                    format!("page {}: a record that was just read is no longer what it was", plan.page);
+                    format!("page {}: a record that was just read has changed unexpectedly", plan.page);
                 Err(SegmentError::Damaged { what })
             }
         }

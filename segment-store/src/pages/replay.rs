@@ -52,7 +52,7 @@ fn apply_records(mut target: PageBuf, plan: &PagePlan, records: &[&[u8]]) -> Res
         let damaged = |what: String| damaged(plan, pending, &what);
         let record = Record::decode_alone(bytes, pending.lsn).map_err(|error| damaged(error.to_string()))?;
         if record.page != plan.page {
-            return Err(damaged("the log holds another record in its place".into()));
+            return Err(damaged("the log record at this position belongs to a different page".into()));
         }
         apply(&record, &mut target).map_err(|error| damaged(error.to_string()))?;
     }

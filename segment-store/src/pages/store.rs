@@ -170,7 +170,7 @@ pub(crate) async fn grow(
     match result {
         Ok(file) => Ok(Some(file)),
         Err(error) if crate::disk::is_out_of_space(&error) => Ok(None),
-        Err(error) => Err(NodeError::disk("making the page store longer")(error)),
+        Err(error) => Err(NodeError::disk("extending the page store")(error)),
     }
 }
 
@@ -179,14 +179,14 @@ pub(super) async fn reserve(disk: &dyn Disk, file: FileId, run: Run) -> Result<b
     match disk.reserve(file, offset_of(run.first()), RUN_BYTES).await {
         Ok(()) => Ok(true),
         Err(error) if crate::disk::is_out_of_space(&error) => Ok(false),
-        Err(error) => Err(NodeError::disk("taking space for the page store")(error)),
+        Err(error) => Err(NodeError::disk("allocating space for the page store")(error)),
     }
 }
 
 /// Returns the disk space of a run to the file system.
 pub(super) async fn give_back(disk: &dyn Disk, file: FileId, run: Run) -> Result<(), NodeError> {
     let released = disk.release(file, offset_of(run.first()), RUN_BYTES).await;
-    released.map_err(NodeError::disk("giving space of the page store back"))
+    released.map_err(NodeError::disk("releasing page store space"))
 }
 
 /// Builds the recovery error for a corrupt slot.
@@ -284,7 +284,7 @@ pub(super) fn verify_image(
     base: PageBase,
 ) -> Result<PageBuf, SegmentError> {
     let buffer = read.map_err(|error| damaged_image(number, base, &error.to_string()))?;
-    let image = PageBuf::of(buffer).ok_or_else(|| damaged_image(number, base, "it is no page"))?;
+    let image = PageBuf::of(buffer).ok_or_else(|| damaged_image(number, base, "the data is not a page image"))?;
     check_image(&image, number, base)?;
     Ok(image)
 }

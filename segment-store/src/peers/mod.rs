@@ -52,7 +52,7 @@ pub enum PeerError {
         error: SegmentError,
     },
     /// The reply does not match the request or violates the protocol.
-    #[error("{node} sent something wrong: {what}")]
+    #[error("{node} sent an invalid reply: {what}")]
     Wrong {
         /// The peer.
         node: NodeId,

@@ -99,7 +99,7 @@ impl TcpPeers {
         // If the service is unreachable, keep the last view. A node that is no longer a member will reject requests.
         let Ok(view) = self.meta.cluster().await else { return };
         if view.cluster != self.cluster {
-            return tracing::warn!(theirs = %view.cluster, "the metadata service is another cluster's; it is not listened to");
+            return tracing::warn!(theirs = %view.cluster, "the metadata service belongs to another cluster; ignoring it");
         }
         let addrs = view.nodes.iter().map(|node| (node.id, node.addr)).collect();
         let (mut groups, mut left) = (BTreeMap::new(), BTreeMap::new());
@@ -174,7 +174,7 @@ async fn connect(cluster: ClusterId, node: NodeId, addr: SocketAddr) -> Result<L
     let hello = Request::Hello { cluster, node, peer: PeerKind::Storage };
     match link.send(&hello).await?.await {
         Ok(Reply::Hello { cluster: theirs, node: who }) if (theirs, who) == (cluster, node) => Ok(link),
-        Ok(other) => Err(format!("it introduced itself with {other:?}")),
+        Ok(other) => Err(format!("it answered Hello with {other:?}")),
         Err(_) => Err("it closed the connection".into()),
     }
 }
@@ -212,8 +212,8 @@ impl Peers for TcpPeers {
         Box::pin(async move {
             let SegmentId { volume, pg } = segment;
             match self.meta.copy_gone(volume, pg, epoch, node).await {
-                Ok(()) => tracing::info!(?segment, "this node may be chosen for the group again"),
-                Err(error) => tracing::debug!(?segment, %error, "the metadata service did not take note yet"),
+                Ok(()) => tracing::info!(?segment, "this node is eligible for the protection group again"),
+                Err(error) => tracing::debug!(?segment, %error, "cannot report the removed copy to the metadata service yet"),
             }
             self.refresh();
         })

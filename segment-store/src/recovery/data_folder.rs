@@ -56,7 +56,7 @@ impl DataFolder {
             list = fresh.then_some(SavedList { list: head.list, cuts: 0 });
         }
         pages.finish_recovery();
-        let looking = NodeError::disk("looking through the data folder");
+        let looking = NodeError::disk("scanning the data folder");
         let empty_files =
             open_empty_files(disk, start.file, options.log_file_bytes).await.map_err(looking)?;
         if let Some(at) = recovered.torn {

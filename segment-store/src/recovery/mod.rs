@@ -38,7 +38,7 @@ pub enum RecoveryError {
     #[error(
         "{file} is damaged at offset {offset}: {what}. Acknowledged log may be missing on this node, so it does not \
          start; nothing was changed. The other copies have the data: replace this node (new folder, new node id), or \
-         bring the file back from where it went"
+         restore the original file"
     )]
     Damaged {
         /// The file's name.
@@ -117,7 +117,7 @@ fn open_file(disk: &dyn Disk, name: &str) -> Result<(FileId, usize), RecoveryErr
     let file = disk.open(name).map_err(io)?;
     let len = disk.len(file).map_err(io)? as usize;
     if len == 0 || len != align_up(len) || len > u32::MAX as usize {
-        let what = format!("{len} bytes is no length of a log file");
+        let what = format!("{len} bytes is not a valid log file size");
         return Err(RecoveryError::Damaged { file: name.to_owned(), offset: 0, what });
     }
     Ok((file, len))

@@ -72,7 +72,7 @@ impl LogScan {
         match FileHeader::decode(bytes) {
             Ok(header) if header.number == number => self.check_header(&header)?,
             Err(LayoutError::Version { found }) => {
-                let what = format!("log format version {found} is not known to this program");
+                let what = format!("log format version {found} is not supported by this build");
                 return Err(RecoveryError::Foreign { file: file_name(number), what });
             }
             // The header is torn or corrupt, but the file's first group continues the log.
@@ -84,7 +84,7 @@ impl LogScan {
             }
         }
         if self.over {
-            return Err(self.damaged(format!("the log stops here, but {} holds log too", file_name(number))));
+            return Err(self.damaged(format!("the log ends here, but the later file {} also holds log", file_name(number))));
         }
         self.end.first_sequences.insert(number, self.end.next.sequence);
         self.end.next = LogPosition { file: number, offset: FILE_HEADER as u64, ..self.end.next };
@@ -110,7 +110,7 @@ impl LogScan {
         if header.first_sequence != self.end.next.sequence {
             let why = self.stopped.as_deref().unwrap_or("no such group");
             let what = format!(
-                "group {} cannot be read ({why}), but {} goes on with group {}",
+                "group {} cannot be read ({why}), but {} continues with group {}",
                 self.end.next.sequence,
                 file_name(header.number),
                 header.first_sequence
@@ -170,7 +170,7 @@ impl LogScan {
         }
         if entries.len() != header.entries as usize {
             return Err(Stop::Fatal(
-                self.damaged("a group has another number of entries than it says".into()),
+                self.damaged("a group's number of entries does not match its header".into()),
             ));
         }
         for (entry, at) in &entries {

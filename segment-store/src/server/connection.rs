@@ -56,7 +56,7 @@ pub(super) async fn run(node: Rc<Node>, id: u64, stream: TcpStream, peer: Socket
     };
     if let Err(CloseReason::Refused(why)) = ended {
         METRICS.error("garbage");
-        tracing::warn!(%peer, why, "connection closed: the peer does not keep to the protocol");
+        tracing::warn!(%peer, why, "connection closed: the peer violated the protocol");
     }
     METRICS.connections.dec();
 }
@@ -97,15 +97,15 @@ async fn hello(
     let (reply, ended) = match Request::decode(frame.kind, &frame.payload) {
         Ok(Request::Hello { cluster: wanted, .. }) if wanted != cluster => {
             let error = SegmentError::WrongCluster { ours: cluster };
-            (Reply::Error(error), Err(CloseReason::Refused(format!("it looks for cluster {wanted}"))))
+            (Reply::Error(error), Err(CloseReason::Refused(format!("it expects cluster {wanted}"))))
         }
         Ok(Request::Hello { node: wanted, .. }) if wanted != ours => {
             let error = SegmentError::WrongNode { ours };
-            (Reply::Error(error), Err(CloseReason::Refused(format!("it looks for node {wanted}"))))
+            (Reply::Error(error), Err(CloseReason::Refused(format!("it expects node {wanted}"))))
         }
         Ok(Request::Hello { .. }) => (Reply::Hello { cluster, node: ours }, Ok(())),
         Ok(_) => {
-            let what = "Hello comes first on a connection".to_owned();
+            let what = "Hello must be the first request on a connection".to_owned();
             (Reply::Error(SegmentError::BadRequest { what: what.clone() }), Err(CloseReason::Refused(what)))
         }
         Err(error) => return Err(CloseReason::Refused(error.to_string())),

@@ -19,7 +19,7 @@ impl ReadServer {
         let task = self.clone();
         self.host.spawn(Box::pin(async move {
             let reply = task.copy_of(wanted).await.unwrap_or_else(|error| {
-                tracing::warn!(%error, "pages cannot be given to a peer");
+                tracing::warn!(%error, "cannot send pages to a peer");
                 Reply::Error(error)
             });
             task.replies.push(ticket, &reply);

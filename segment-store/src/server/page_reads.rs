@@ -90,7 +90,7 @@ impl ReadServer {
             let (ms, count) = (time.as_millis() as u64, pages.len());
             let statement = ticket.statement().map(tracing::field::display);
             if time >= LONG {
-                tracing::warn!(statement, pages = count, ms, "pages took long to read");
+                tracing::warn!(statement, pages = count, ms, "slow read of multiple pages");
             } else {
                 tracing::debug!(statement, pages = count, ms, "pages are served");
             }
@@ -148,7 +148,7 @@ impl ReadServer {
                 METRICS.page_read_seconds.observe(time.as_secs_f64());
                 let ms = time.as_millis() as u64;
                 if time >= LONG {
-                    tracing::warn!(statement, page = %number, source, ms, "a page took long to read");
+                    tracing::warn!(statement, page = %number, source, ms, "slow page read");
                 } else {
                     tracing::debug!(statement, page = %number, source, ms, "a page is served");
                 }
