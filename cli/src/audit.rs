@@ -84,7 +84,7 @@ impl Display for Shows {
         if self.0.is_empty() {
             return writeln!(
                 f,
-                "nothing like that is recorded. After an upgrade the metadata group begins an hour after its last member was replaced"
+                "no matching audit records. After an upgrade the metadata group starts recording an hour after its last member was replaced"
             );
         }
         let mut table = Table::new(["TIME (UTC)", "CLASS", "USER", "FROM", "WHAT", "OUTCOME"]);

@@ -114,11 +114,11 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
     let volume = match open(&client, &info.name, &instance, OPENING).await {
         Ok(volume) => volume,
         Err(error) => {
-            tracing::warn!(volume = info.name, %error, "a volume without an engine cannot be opened to replace its copies yet");
+            tracing::warn!(volume = info.name, %error, "cannot yet open a volume that has no engine in order to replace its copies");
             return sleep(OPENING).await;
         }
     };
-    tracing::info!(volume = info.name, "a volume without an engine is opened to replace its copies");
+    tracing::info!(volume = info.name, "opened a volume that has no engine in order to replace its copies");
     // A drain replaces copies one at a time, so wait briefly for the next replacement.
     let mut needed = Instant::now();
     while needed.elapsed() < LOOK && volume.status().lost.is_none() {
@@ -137,6 +137,6 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
         && let Err(error) =
             client.volume_paused(info.id, WriterInfo { epoch: volume.epoch(), ..paused }).await
     {
-        tracing::debug!(volume = info.name, %error, "the engine that rested is not recorded again");
+        tracing::debug!(volume = info.name, %error, "cannot record the paused engine in the metadata again");
     }
 }

@@ -32,7 +32,7 @@ impl Tls {
         match self.tls_dir.as_ref().or(file.tls_dir.as_ref()) {
             Some(dir) => Ok(cluster_transport::start(dir, mode.unwrap_or_default())?),
             None if mode.is_some() => Err(RoleError::Wrong(
-                "tls_mode means nothing without a certificate: set tls_dir, too".to_owned(),
+                "tls_mode has no effect without a certificate: set tls_dir, too".to_owned(),
             )),
             None => Ok(()),
         }

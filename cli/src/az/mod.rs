@@ -91,7 +91,7 @@ struct Required {
 impl Display for Required {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let end = if self.changed { "" } else { "; nothing was changed: --dry-run" };
-        write!(f, "new protection groups lie in {} zones at least{end}", self.zones)
+        write!(f, "new protection groups span at least {} zones{end}", self.zones)
     }
 }
 

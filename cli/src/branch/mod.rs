@@ -131,16 +131,16 @@ pub(crate) enum BranchError {
     #[error(transparent)]
     Point(PointError),
     #[error(
-        "--archive says where the history is; only a cluster of `sextant dev` has it in a place of its own"
+        "specify the archive with --archive; only a `sextant dev` cluster has a default location"
     )]
     NoArchive,
-    #[error("the archive has nothing of that time: it has {first} to {last} (UTC)")]
+    #[error("the archive does not cover that time: it covers {first} to {last} (UTC)")]
     NoSuchTime { first: String, last: String },
     #[error("the archive has no volume \"{name}\". It has: {names}")]
     NotArchived { name: String, names: String },
     #[error("volume \"{name}\" was not rewound: there is no volume \"{name}{LEFT}...\" to go back to")]
     NotRewound { name: String },
-    #[error("nothing was changed: say --yes to rewind volume \"{name}\"")]
+    #[error("nothing was changed: pass --yes to rewind volume \"{name}\"")]
     NotConfirmed { name: String },
     #[error("cannot print: {0}")]
     Output(#[from] std::io::Error),
@@ -381,7 +381,7 @@ async fn undo(
             .map(|origin| origin.archive.clone())
             .next();
         let place = how.place_or(used).await.inspect_err(|error| {
-            eprintln!("sextant: storage nodes will record the new names in the archive, which this command cannot: {error}");
+            eprintln!("sextant: this command cannot record the new volume names in the archive, so storage nodes will do it: {error}");
         });
         replace(client, place.ok().as_ref(), name, &left.name).await?;
     }
@@ -435,7 +435,7 @@ impl Display for Undone {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "volume \"{}\" is what it was before its last rewind. What was written since that is in \"{}\"",
+            "volume \"{}\" is back in its state before the last rewind. Changes made since that rewind are in \"{}\"",
             self.volume, self.left
         )
     }

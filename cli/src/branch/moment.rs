@@ -54,7 +54,7 @@ pub(crate) fn parse(text: &str) -> Result<Moment, String> {
     let day = || NaiveDate::parse_from_str(text, "%Y-%m-%d").ok()?.and_hms_opt(0, 0, 0);
     let micros = with_offset().or_else(|| without().or_else(day).map(|at| at.and_utc().timestamp_micros()));
     micros.and_then(|micros| u64::try_from(micros).ok()).map(Moment::At).ok_or_else(|| {
-        format!("\"{text}\" is no time: write it as 2026-12-20 22:15:00 (UTC) or 2026-12-20T22:15:00+01:00, or 10m for ten minutes ago")
+        format!("\"{text}\" is not a valid time: write it as 2026-12-20 22:15:00 (UTC) or 2026-12-20T22:15:00+01:00, or 10m for ten minutes ago")
     })
 }
 

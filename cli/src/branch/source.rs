@@ -168,7 +168,7 @@ impl ArchiveLocation {
         };
         if let Err(error) = record.await {
             eprintln!(
-                "sextant: the archive does not say yet which volume is called \"{name}\" now; storage nodes will record it: {error}"
+                "sextant: cannot record in the archive which volume is called \"{name}\" now; storage nodes will record it: {error}"
             );
         }
     }

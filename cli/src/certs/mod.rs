@@ -107,16 +107,16 @@ impl Display for Made {
 pub(crate) enum CertsError {
     #[error("{path} is there already. To replace it, give --renew")]
     Exists { path: PathBuf },
-    #[error("there is no {path} to renew. Without --renew one is made")]
+    #[error("there is no {path} to renew. Omit --renew to create it")]
     Nothing { path: PathBuf },
-    #[error("there is no authority in {dir}. Make one: `sextant certs init --dir {dir}`", dir = .dir.display())]
+    #[error("there is no certificate authority in {dir}. Create one: `sextant certs init --dir {dir}`", dir = .dir.display())]
     NoAuthority { dir: PathBuf },
     #[error(
         "the authority {path} ended on {on}, so certificates issued by it would be rejected. Renew it with `sextant certs init --renew`, then give every \
          process the new ca.crt", path = .path.display()
     )]
     Ended { path: PathBuf, on: String },
-    #[error("\"{name}\" is no name for a folder: use letters, digits, \"-\", \"_\" and \".\"")]
+    #[error("\"{name}\" is not a valid folder name: use letters, digits, \"-\", \"_\" and \".\"")]
     Name { name: String },
     #[error(transparent)]
     Tls(#[from] TlsError),
@@ -145,7 +145,7 @@ pub(crate) fn run(verb: Verb) -> Result<(), Box<dyn std::error::Error>> {
         }
         Verb::Issue(Issue { dir, name, host, days, renew, output }) => {
             let (dir, ends) = issue(&dir, &name, host, days, renew, now)?;
-            let next = "Copy the folder to where the process runs, and name it there: tls_dir".to_owned();
+            let next = "Copy the folder to the host of the process, and set tls_dir to its path".to_owned();
             let files =
                 vec![cluster_transport::AUTHORITY, cluster_transport::CERTIFICATE, cluster_transport::KEY];
             Ok(output.print(&Made { dir, files, ends, next })?)

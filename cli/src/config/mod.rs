@@ -171,7 +171,7 @@ impl Differences {
 impl Display for Differences {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         if self.is_empty() {
-            return write!(f, "{} processes run with what their files have", self.asked);
+            return write!(f, "{} processes run with the settings in their configuration files", self.asked);
         }
         if !self.differences.is_empty() {
             let mut table = Table::new(["PROCESS", "KEY", "RUNNING", "FILE", "WHY"]);

@@ -152,7 +152,7 @@ pub(crate) enum DevError {
     BasePort { base_port: u16 },
     #[error(
         "the cluster in {dir} was created with base port {kept}, and its members know each other by those ports; start it \
-         without --base-port, or give {wanted} another folder"
+         without --base-port, or use another folder for base port {wanted}"
     )]
     OtherBasePort { dir: PathBuf, kept: u16, wanted: u16 },
     #[error(
@@ -166,14 +166,14 @@ pub(crate) enum DevError {
     )]
     Plain { dir: PathBuf },
     #[error(
-        "the cluster in {dir} cannot follow itself: --follow names another one's folder, and --data this one's"
+        "the cluster in {dir} cannot follow itself: --follow must name the folder of a different cluster than --data"
     )]
     FollowsItself { dir: PathBuf },
     #[error(
         "--pause-after-s requires a fixed number of replicas: autoscaling would treat paused replicas as lost"
     )]
     RestsByLoad,
-    #[error("--replica-load is for replicas that come and go: give --replicas MIN..MAX, such as 1..4")]
+    #[error("--replica-load applies only to autoscaling: give --replicas MIN..MAX, such as 1..4")]
     LoadOfFixed,
     #[error(transparent)]
     Autoscale(#[from] PolicyFileError),
@@ -193,7 +193,7 @@ pub(crate) enum DevError {
     NotStarted { reason: String },
     #[error("the cluster in {dir} runs but does not answer SQL after {seconds} s; it was left running. See {dir}/logs, or stop it with `sextant dev stop --data {dir}`", dir = .dir.display())]
     NotReady { dir: PathBuf, seconds: u64 },
-    #[error("the supervisor {pid} did not stop within {seconds} s; its children were asked to. See the logs")]
+    #[error("the supervisor {pid} did not stop within {seconds} s; its child processes were asked to stop. See the logs")]
     NotStopped { pid: u32, seconds: u64 },
 }
 

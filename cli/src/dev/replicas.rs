@@ -26,7 +26,7 @@ impl FromStr for Replicas {
             },
         };
         parsed.ok_or_else(|| {
-            format!("\"{text}\" is neither a number from 0 to {REPLICAS_MAX} nor from how many to how many, such as 1..4")
+            format!("\"{text}\" is neither a number from 0 to {REPLICAS_MAX} nor a range, such as 1..4")
         })
     }
 }

@@ -159,7 +159,7 @@ impl Supervisor<'_> {
             std::thread::Builder::new().name("follow".to_owned()).spawn(move || runtime.block_on(follow()))
         });
         if let Err(error) = began {
-            print_line(&format!("the volume cannot follow: no thread for it: {error}"));
+            print_line(&format!("cannot start the thread that makes the volume follow the other region: {error}"));
         }
     }
 
@@ -238,7 +238,7 @@ impl Supervisor<'_> {
         if status.is_ok_and(|status| status.signal().is_none())
             && let Some(line) = last_line(&child.spec.log)
         {
-            print_line(&format!("  its last words: {line}"));
+            print_line(&format!("  last log line: {line}"));
         }
         if self.wishes.restart {
             self.restart_after(index, pause);
@@ -375,7 +375,7 @@ impl Supervisor<'_> {
         };
         let router = self.layout.router().map_or_else(String::new, |[writer, reader]| {
             format!(
-                "router {} for clients that write, {} for those that read: they need not know which engine does\n  ",
+                "router {} for clients that write, {} for those that read: it forwards each to a suitable engine\n  ",
                 writer.port(),
                 reader.port()
             )

@@ -8,17 +8,17 @@ use crate::status::report::Report;
 const KINDS: [(&str, &str, &str); 3] = [
     (
         "away",
-        "Nothing is lost: storage nodes keep the log for it, up to archive_hold_bytes. Until it is back, recent commits have no backup",
-        "Make it reachable and writable for these nodes again: mount, network, credentials, space. They go on by themselves",
+        "Nothing is lost: storage nodes keep the unarchived log, up to archive_hold_bytes. Until the archive is back, recent commits have no backup",
+        "Make the archive reachable and writable for these nodes: check mount, network, credentials and space. Archiving resumes automatically",
     ),
     (
         "damaged",
-        "The volume itself is whole. Times that need the object cannot be restored without it",
+        "The volume itself is intact. Points in time that depend on the damaged object cannot be restored",
         "Storage nodes repair what they still have the log for. Find out what changed the archive; `sextant history status` shows what can be restored",
     ),
     (
         "behind",
-        "The volume itself is whole. If the cluster were lost now, the commits of that time would be lost with it",
+        "The volume itself is intact. If the cluster were lost now, the commits that are not yet archived would be lost",
         "Look at the log of these nodes, and at the speed of the archive",
     ),
 ];

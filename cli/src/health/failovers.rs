@@ -11,7 +11,7 @@ pub(super) fn find(events: &[Event], now_ms: u64) -> Vec<Problem> {
             format!("volume \"{volume}\""),
             format!("failovers repeat: {count} in the last {} minutes", FAILOVER_WINDOW.as_secs() / 60),
             [
-                "Each one ends all sessions and open transactions",
+                "Each failover ends all sessions and open transactions",
                 "Nothing that was acknowledged is lost",
                 "`sextant events` shows them. Find out why engines die or stall: their logs, memory, the load of their hosts. On hosts \
                  that stall, raise lease_ms",

@@ -43,9 +43,9 @@ fn judge(asked: usize, silent: &[SocketAddr], error: &MetaError) -> Problem {
             asked - silent.len()
         ),
         for_s: None,
-        writes: "An engine that has its volume open goes on. No engine can open one, so none takes over"
+        writes: "Engines that have a volume open keep running. No engine can open a volume, so failover is impossible"
             .to_owned(),
-        data: "Nothing is lost. Storage nodes and engines cannot be found, so they were not looked at"
+        data: "Nothing is lost. Storage nodes and engines cannot be found, so they were not checked"
             .to_owned(),
         todo,
     }

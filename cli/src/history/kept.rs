@@ -109,7 +109,7 @@ async fn points(archive: &EncryptedArchive) -> Result<Vec<Point>, HistoryError> 
 impl Display for Points {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         if self.0.is_empty() {
-            return writeln!(f, "no point is kept beyond the window of its volume");
+            return writeln!(f, "no restore point is kept beyond its volume's retention window");
         }
         let mut table = Table::new(["VOLUME", "ID", "LSN", "NAME"]);
         for point in &self.0 {

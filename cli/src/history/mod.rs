@@ -84,21 +84,21 @@ pub(crate) enum HistoryError {
     #[error("{0}. No key was changed")]
     Keys(#[from] KeyError),
     #[error(
-        "{left} volumes in the archive are protected by another key than the one given, and stayed as they are; {changed} have the new one"
+        "{left} volumes in the archive are protected by another key than the one given, and were not changed; {changed} have the new key"
     )]
     OtherKey { left: usize, changed: usize },
     #[error(transparent)]
     Point(#[from] BranchError),
-    #[error("no point is kept as \"{name}\": see `sextant history kept`")]
+    #[error("there is no restore point named \"{name}\": see `sextant history kept`")]
     NotKept { name: String },
-    #[error("a point is kept as \"{name}\" already, and was left as it is. Choose another name")]
+    #[error("a restore point named \"{name}\" already exists, and was not changed. Choose another name")]
     KeptAlready { name: String },
     #[error(
-        "nothing was changed: \"{name}\" says that a volume needs the point. Say --yes if that volume was dropped, or has all pages itself"
+        "nothing was changed: \"{name}\" is a restore point that a volume depends on. Pass --yes if that volume was dropped, or has all pages itself"
     )]
     Needed { name: String },
     #[error(
-        "nothing was changed: say --yes if the archive is lost for good. If it is only unmounted, mount it instead"
+        "nothing was changed: pass --yes if the archive is lost for good. If it is only unmounted, mount it instead"
     )]
     NotLost,
     #[error("cannot print: {0}")]
@@ -227,7 +227,7 @@ impl Display for Status {
             return match self.refused.is_empty() && !self.is_locked {
                 true => writeln!(
                     f,
-                    "the archive has no history yet: storage nodes begin one a minute after their start"
+                    "the archive has no history yet: storage nodes begin archiving a minute after they start"
                 ),
                 false => Ok(()),
             };
@@ -266,7 +266,7 @@ impl Display for Checked {
             let GroupSurvey { volume, pg, runs, archived, from, .. } = survey;
             let made = match from {
                 Some(_) => format!("{pages} pages as of LSN {archived}"),
-                None => "no pages yet: the first images of all are still being written".to_owned(),
+                None => "no pages yet: the initial page images are still being written".to_owned(),
             };
             let runs = if *runs == 1 { "1 run".to_owned() } else { format!("{runs} runs") };
             writeln!(f, "volume {volume}, group {pg}: {runs}, {made}")?;

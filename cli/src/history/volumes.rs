@@ -35,7 +35,7 @@ impl Summary {
             Ok(times) => times,
             Err(VolumeHistoryError::Unknown { .. }) => None,
             Err(error) => {
-                eprintln!("sextant: it is not known which times of volume {} can be restored: {error}", of.1);
+                eprintln!("sextant: cannot determine the restorable time range of volume {}: {error}", of.1);
                 None
             }
         };

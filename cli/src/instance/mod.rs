@@ -73,7 +73,7 @@ pub(crate) enum InstanceError {
     #[error(transparent)]
     Autoscale(#[from] AutoscaleError),
     #[error(
-        "{to} does not write volume \"{volume}\" after {seconds} s; {now} does. Nothing that was acknowledged is lost. See the logs \
+        "{to} has not become the writer of volume \"{volume}\" after {seconds} s; the writer is {now}. Nothing that was acknowledged is lost. See the logs \
          of both engines, then try again"
     )]
     NotDone { volume: String, to: String, now: String, seconds: u64 },

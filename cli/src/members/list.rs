@@ -89,9 +89,9 @@ impl Display for Group {
         }
         writeln!(f, "{table}")?;
         match self.may_fail {
-            Some(0) => write!(f, "none may fail: without one more, no engine can open a volume"),
+            Some(0) => write!(f, "none may fail: if one more member is lost, no engine can open a volume"),
             Some(more) => write!(f, "{more} more may fail"),
-            None => write!(f, "too few members live"),
+            None => write!(f, "too few members are alive for a quorum"),
         }
     }
 }

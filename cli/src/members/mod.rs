@@ -81,10 +81,10 @@ pub(crate) enum MembersError {
     #[error(transparent)]
     Lookup(#[from] LookupError),
     #[error(
-        "nothing was changed: {before} more members may fail now, and {after} afterwards. Say --yes, or add a member first"
+        "nothing was changed: {before} more members may fail now, and {after} afterwards. Pass --yes, or add a member first"
     )]
     NotConfirmed { before: usize, after: usize },
-    #[error("the change of members was taken back by another command: {now}")]
+    #[error("the membership change was reverted by another command: {now}")]
     TakenBack { now: String },
     #[error("cannot print: {0}")]
     Print(#[from] std::io::Error),
@@ -120,7 +120,7 @@ impl Display for Report {
                 }
                 write!(f, "afterwards:  {}; {may_fail_after} more may fail", ids(after))
             }
-            State::Begun => write!(f, "the change has begun; `sextant meta list` shows how far it is"),
+            State::Begun => write!(f, "the change has begun; `sextant meta list` shows the progress"),
             State::Done => write!(f, "the members are {}; {may_fail_after} more may fail", ids(after)),
         }
     }

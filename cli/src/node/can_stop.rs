@@ -83,7 +83,7 @@ impl Display for Answer {
             }
             false => write!(
                 f,
-                "NO: do not stop storage nodes {nodes} now. Mend what is named above, or wait, then ask again"
+                "NO: do not stop storage nodes {nodes} now. Fix the problems listed above, or wait, then ask again"
             ),
         }
     }
@@ -162,19 +162,19 @@ fn of_group(volume: &str, pg: &PgStatus, durable: Lsn, gone: &BTreeSet<NodeId>) 
     let (can_stop, reason) = if !is_there {
         (true, "it has no copy there".to_owned())
     } else if let Some(problem) = &pg.problem {
-        (false, format!("its engine cannot write it as it is: {problem}"))
+        (false, format!("its engine already cannot write to it: {problem}"))
     } else if !write.met(stay) {
         let missing = pg.segments.iter().filter(|copy| !gone.contains(&copy.node) && !is_ready(copy));
         let missing: Vec<String> = missing.map(|copy| why_not(copy, durable)).collect();
         let missing = if missing.is_empty() { String::new() } else { format!(" ({})", missing.join("; ")) };
         (
             false,
-            format!("{left} of {copies} copies would go on, too few to write: commits would wait{missing}"),
+            format!("{left} of {copies} copies would remain, too few to write: commits would wait{missing}"),
         )
     } else if stay.iter().all(|one| write.met(without(one))) {
-        (true, format!("{left} of {copies} copies go on, and one more may fail"))
+        (true, format!("{left} of {copies} copies remain, and one more may fail"))
     } else {
-        (true, format!("{left} of {copies} copies go on; should one more fail meanwhile, commits wait"))
+        (true, format!("{left} of {copies} copies remain; should one more fail meanwhile, commits wait"))
     };
     Group { volume: volume.to_owned(), pg: pg.pg, can_stop, stay: left, copies, reason }
 }
@@ -183,7 +183,7 @@ fn why_not(copy: &Segment, durable: Lsn) -> String {
     let node = copy.node;
     match copy.scl {
         None => format!("node {node} does not answer"),
-        Some(_) if !copy.takes_log => format!("node {node} takes no log"),
+        Some(_) if !copy.takes_log => format!("node {node} is not accepting log"),
         Some(scl) => format!("node {node} lacks the last {} bytes of log", durable.0.saturating_sub(scl.0)),
     }
 }
@@ -203,8 +203,8 @@ fn metadata(report: &Report, hosts: &BTreeSet<IpAddr>) -> Option<Other> {
     let stay = members.iter().filter(|member| member.alive && !hosts.contains(&member.address.ip())).count();
     let (all, can_stop) = (members.len(), stay > members.len() / 2);
     let reason = match can_stop {
-        true => format!("{stay} of {all} members go on"),
-        false => format!("{stay} of {all} members would go on, too few: no engine could open a volume"),
+        true => format!("{stay} of {all} members remain"),
+        false => format!("{stay} of {all} members would remain, too few: no engine could open a volume"),
     };
     Some(Other { who: "metadata group".to_owned(), can_stop, reason })
 }
@@ -214,8 +214,8 @@ fn engine(report: &Report, volume: &Volume, hosts: &BTreeSet<IpAddr>) -> Option<
     let writer = volume.writer.as_ref().filter(|writer| writer.alive && is_gone(&writer.http))?;
     let next = report.standbys.iter().find(|one| one.volume == volume.id && !is_gone(&one.http));
     let reason = match next {
-        Some(next) => format!("{} waits elsewhere: SQL pauses until it has taken over", next.instance),
-        None => "no other engine waits elsewhere: there would be no SQL until one is started".to_owned(),
+        Some(next) => format!("{} is on standby elsewhere: SQL pauses until it has taken over", next.instance),
+        None => "no other engine waits on standby elsewhere: there would be no SQL until one is started".to_owned(),
     };
     let who = format!("engine {} of volume {}", writer.instance, volume.name);
     Some(Other { who, can_stop: next.is_some(), reason })

@@ -63,17 +63,17 @@ impl Display for Plan {
             (State::Planned, 0) => write!(f, "storage node {node} holds no copy: nothing is to be moved"),
             (State::Planned, all) => write!(
                 f,
-                "{} of {all} copies on storage node {node} can go to others of zone {az}; nothing was changed: --dry-run",
+                "{} of {all} copies on storage node {node} can move to other nodes in zone {az}; nothing was changed: --dry-run",
                 all - stay
             ),
             (State::Drained, _) => write!(
                 f,
-                "storage node {node} holds no copy any more, and gets none. `sextant node remove {node}` forgets it, `sextant node \
+                "storage node {node} holds no copy any more, and gets no new ones. `sextant node remove {node}` unregisters it, `sextant node \
                  resume {node}` lets it have copies again"
             ),
             (State::Incomplete, _) => write!(
                 f,
-                "copies that stay on storage node {node} for now: {stay}. Nothing is lost: see to the problems above, then call this again, \
+                "copies that stay on storage node {node} for now: {stay}. Nothing is lost: fix the problems above, then run this command again, \
                  or keep the node with `sextant node resume {node}`"
             ),
         }

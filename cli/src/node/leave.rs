@@ -36,10 +36,10 @@ impl Display for Outcome {
             State::Planned => {
                 write!(f, "storage node {node} holds {copies} copies; nothing was changed: --dry-run")
             }
-            State::Resumed => write!(f, "storage node {node} gets copies again"),
+            State::Resumed => write!(f, "storage node {node} can receive new copies again"),
             State::Removed => write!(
                 f,
-                "storage node {node} is forgotten. Its process ends by itself; keep it from being started again, and delete its data \
+                "storage node {node} is removed from the cluster. Its process exits by itself; keep it from being started again, and delete its data \
                  folder when you like"
             ),
         }

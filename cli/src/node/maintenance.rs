@@ -30,7 +30,7 @@ pub(crate) struct Pause {
 
 fn time(text: &str) -> Result<u32, String> {
     let time = parse_duration_seconds(text).filter(|time| *time > 0);
-    time.ok_or_else(|| format!("\"{text}\" is no time: write 90s, 30m, 2h or 1d"))
+    time.ok_or_else(|| format!("\"{text}\" is not a valid time: write 90s, 30m, 2h or 1d"))
 }
 
 /// The JSON output.

@@ -74,11 +74,11 @@ pub(crate) enum NodeError {
     #[error("there is no storage node in zone {0}; `sextant node list` shows them")]
     EmptyZone(AzId),
     #[error(
-        "nothing was changed: they cannot be stopped now without commits waiting. Mend what is named above, or say --yes"
+        "nothing was changed: stopping these nodes now would make commits wait. Fix the problems listed above, or pass --yes"
     )]
     CannotStop,
     #[error(
-        "nothing was changed: with copies in fewer than three zones the loss of one stops writes, and may lose data. Say --yes"
+        "nothing was changed: with copies in fewer than three zones the loss of one zone stops writes, and may lose data. Pass --yes"
     )]
     FewZones,
     #[error("cannot print: {0}")]

@@ -18,13 +18,13 @@ struct Places(Vec<PlacementCandidate>);
 fn why(place: &PlacementCandidate) -> &'static str {
     match (place.fitness, place.is_next) {
         (Fitness::Able, true) => "the fewest copies for the size of its disk",
-        (Fitness::Able, false) => "others of the zone have fewer copies for their size",
+        (Fitness::Able, false) => "other nodes in the zone have fewer copies for their size",
         (Fitness::NearlyFull, false) => "less than a tenth of its disk is free",
         (Fitness::NearlyFull, true) => {
-            "less than a tenth of its disk is free, and the zone has no better one"
+            "less than a tenth of its disk is free, and the zone has no better node"
         }
-        (Fitness::Maintenance, _) => "under maintenance: only where the zone has no other",
-        (Fitness::Draining, _) => "being drained: only where the zone has no other",
+        (Fitness::Maintenance, _) => "under maintenance: used only if the zone has no other node",
+        (Fitness::Draining, _) => "being drained: used only if the zone has no other node",
         (Fitness::Silent, _) => "silent",
     }
 }
@@ -48,7 +48,7 @@ impl Display for Places {
         write!(f, "{table}")?;
         write!(
             f,
-            "a new protection group gets a copy on each node that is next; a replaced copy goes to the best of its zone without one"
+            "a new protection group gets a copy on each node that is next; a replaced copy goes to the best node in its zone that has no copy of that group"
         )
     }
 }

@@ -63,10 +63,10 @@ impl Display for Set {
             }
             Some(ms) => write!(
                 f,
-                "commits to volume \"{volume}\" {verb} while no follower in another region has everything that is older than {ms} ms"
+                "commits to volume \"{volume}\" {verb} while no follower in another region is within {ms} ms of the writer"
             ),
-            None if *is_set => write!(f, "commits to volume \"{volume}\" wait for no other region"),
-            None => write!(f, "commits to volume \"{volume}\" would wait for no other region"),
+            None if *is_set => write!(f, "commits to volume \"{volume}\" do not wait for another region"),
+            None => write!(f, "commits to volume \"{volume}\" would not wait for another region"),
         }
     }
 }

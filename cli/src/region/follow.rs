@@ -93,14 +93,14 @@ impl Display for Follows {
         let verb = if *is_done { "follows" } else { "would follow" };
         writeln!(f, "volume \"{volume}\" {verb} volume \"{of}\" of cluster {of_cluster}")?;
         match from_lsn {
-            Some(lsn) => writeln!(f, "it begins with all pages as of LSN {lsn}")?,
-            None => writeln!(f, "it goes on with what it has, if the other one has all of its log")?,
+            Some(lsn) => writeln!(f, "replication starts with a copy of all pages as of LSN {lsn}")?,
+            None => writeln!(f, "it resumes from its existing data, provided that the source volume has all of its log")?,
         }
         if let Some(left) = left {
-            writeln!(f, "what it had is in volume \"{left}\"")?;
+            writeln!(f, "its previous data is in volume \"{left}\"")?;
         }
         match is_done {
-            true => write!(f, "`sextant region status` shows how far it is"),
+            true => write!(f, "`sextant region status` shows the progress"),
             false => write!(f, "nothing was changed: --dry-run"),
         }
     }

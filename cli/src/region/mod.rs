@@ -57,25 +57,25 @@ pub(crate) enum RegionError {
     From(#[from] LookupError),
     #[error("the other region's archive: {0}")]
     Archive(#[from] BranchError),
-    #[error("--from says where the other region's metadata processes are, or --from-data its folder")]
+    #[error("specify the other region with --from (its metadata addresses) or --from-data (its data folder)")]
     NoSource,
     #[error(
-        "--archive says where the history of {whose} is; only a cluster of `sextant dev` has it in a place of its own"
+        "specify the archive of {whose} with --archive; only a `sextant dev` cluster has a default location"
     )]
     NoArchive { whose: &'static str },
-    #[error("this is the other region itself: a volume follows one of another cluster")]
+    #[error("the source and the target are the same cluster: a volume can only follow a volume of another cluster")]
     Itself,
     #[error(
         "there is a volume \"{name}\" here with data of its own, and it was left as it is. --anew keeps it under another name and has a \
          new copy take its place; the engine that writes it is stopped and starts again as a follower"
     )]
     Exists { name: String },
-    #[error("volume \"{name}\" follows no other one")]
+    #[error("volume \"{name}\" does not follow another volume")]
     FollowsNone { name: String },
     #[error("{what}. Nothing was changed")]
     NotReady { what: String },
     #[error(
-        "nothing was changed: say --yes to promote volume \"{name}\". {loss}. With both regions up, `sextant region switchover` loses \
+        "nothing was changed: pass --yes to promote volume \"{name}\". {loss}. With both regions up, `sextant region switchover` loses \
          nothing"
     )]
     NotConfirmed { name: String, loss: String },

@@ -67,10 +67,10 @@ impl Display for Promoted {
         match is_done {
             true => write!(
                 f,
-                "volume \"{volume}\" is written here since {took_ms} ms after it was asked for. {loss}"
+                "volume \"{volume}\" is now writable in this region; promotion took {took_ms} ms. {loss}"
             ),
             false => {
-                write!(f, "volume \"{volume}\" would be written here. {loss}\nnothing was changed: --dry-run")
+                write!(f, "volume \"{volume}\" would become writable in this region. {loss}\nnothing was changed: --dry-run")
             }
         }
     }
@@ -85,10 +85,10 @@ fn loss(region: &Value) -> String {
             ms as f64 / 1000.0
         ),
         Some(ms) => format!(
-            "Lost is what the other region acknowledged in the last {:.1} s; it had {behind} bytes of log more when it was heard last",
+            "Lost is what the other region acknowledged in the last {:.1} s; it was {behind} bytes of log ahead at the last contact",
             ms as f64 / 1000.0
         ),
-        None => "The engine here does not say how far behind it is: what the other region acknowledged since is lost".to_owned(),
+        None => "The engine here does not report its lag: commits that have not arrived from the other region are lost".to_owned(),
     }
 }
 
@@ -134,7 +134,7 @@ pub(super) async fn switchover(options: Switchover) -> Result<(), RegionError> {
         let why =
             region["problem"].as_str().or(region["state"].as_str()).unwrap_or("its engine does not answer");
         let what =
-            format!("volume \"{name}\" is not close enough behind the other region to take its place: {why}");
+            format!("volume \"{name}\" lags too far behind the other region to take its place: {why}");
         return Err(RegionError::NotReady { what });
     }
     let other = MetaClient::new(follows.meta.clone()).operated_by(&crate::target::operator());
@@ -187,14 +187,14 @@ async fn until_equal(
         if began.elapsed() > STEP {
             let now = match end {
                 None => {
-                    "The other region's engine did not hand the volume over; it writes it again".to_owned()
+                    "The other region's engine did not hand the volume over; it has resumed writing".to_owned()
                 }
                 Some(end) => format!(
-                    "This region has the log up to LSN {}, of {end}; the other one writes again",
+                    "This region has the log up to LSN {}, of {end}; the other region has resumed writing",
                     have.unwrap_or(0)
                 ),
             };
-            let what = format!("volume \"{name}\" did not get everything that the other region has");
+            let what = format!("volume \"{name}\" did not receive all of the other region's log");
             return Err(RegionError::NotDone { what, seconds: STEP.as_secs(), now });
         }
         sleep(LOOK).await;
@@ -210,7 +210,7 @@ async fn until_written(client: &MetaClient, name: &str) -> Result<(), RegionErro
             return Ok(());
         }
         if began.elapsed() > STEP {
-            let now = "It will be once an engine runs for it here: see `sextant status`".to_owned();
+            let now = "It becomes writable once an engine runs for it in this region: see `sextant status`".to_owned();
             let what = format!("volume \"{name}\" is promoted, and no engine writes it");
             return Err(RegionError::NotDone { what, seconds: STEP.as_secs(), now });
         }

@@ -72,7 +72,7 @@ fn lines(volume: &VolumeInfo, engine: &Value) -> Vec<Line> {
     });
     let mut lines: Vec<Line> = followed.collect();
     if lines.is_empty() && (bound_ms.is_some() || volume.region.left.is_some()) {
-        let waits = "commits wait: there is a bound, and no follower in another region is connected";
+        let waits = "commits wait: a lag bound is set, and no follower in another region is connected";
         lines.push(Line {
             problem: bound_ms.map(|_| waits.to_owned()),
             ..line("primary", None, "not followed")

@@ -50,8 +50,8 @@ impl Plan {
         match self.state {
             State::Planned | State::ToRevert => "nothing was changed: --dry-run",
             State::Begun => "begun; the writer brings the new copy up to date and finishes",
-            State::Finished => "finished; the old node holds no member of this group any more",
-            State::Reverted => "reverted; the new node holds no member of this group any more",
+            State::Finished => "finished; the old node no longer holds a copy of this group",
+            State::Reverted => "reverted; the new node no longer holds a copy of this group",
         }
     }
 }

@@ -114,7 +114,7 @@ fn token(flag: Option<String>, file: Option<String>) -> Result<Option<String>, R
     match &token {
         Some(token) if token.len() < 8 || !token.bytes().all(|byte| byte.is_ascii_graphic()) => {
             Err(RoleError::Wrong(
-                "http_token must have 8 or more letters, digits or signs, without blanks".to_owned(),
+                "http_token must have 8 or more letters, digits or punctuation marks, without spaces".to_owned(),
             ))
         }
         _ => Ok(token),
@@ -139,7 +139,7 @@ fn sessions_within(wanted: usize, files: u64, beside: u64, each: u64) -> usize {
     let most = usize::try_from(files.saturating_sub(beside) / each).unwrap_or(usize::MAX).max(1);
     if wanted > most {
         tracing::warn!(
-            "{most} sessions at a time, not {wanted}: the process may open {files} files and connections. Raise its limit \
+            "limiting sessions to {most} instead of {wanted}: the process may open only {files} files and connections. Raise its limit \
              (ulimit -Hn, LimitNOFILE)"
         );
     }

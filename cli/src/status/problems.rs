@@ -94,7 +94,7 @@ fn of_volume(volume: &Volume) -> Vec<Problem> {
         }),
         for_s: None,
         writes: match pg.recoverable {
-            true => "Commits wait until more of them do; nothing is lost".to_owned(),
+            true => "Commits wait until more copies accept log; nothing is lost".to_owned(),
             false => "Commits wait, and too few copies answer to know what is durable".to_owned(),
         },
     });
@@ -136,9 +136,9 @@ fn region(volume: &Volume) -> Option<Problem> {
         who: format!("volume \"{}\", which follows another region", volume.name),
         what,
         for_s: None,
-        writes: "Writes go on in the other region, unless there is a bound for what may be lost".to_owned(),
-        data: "What is acknowledged there meanwhile would be lost with it".to_owned(),
-        todo: "`sextant region status` shows how far it is. Look at the way to the other region".to_owned(),
+        writes: "Writes go on in the other region, unless a lag bound is set".to_owned(),
+        data: "Commits acknowledged there in the meantime would be lost if that region failed".to_owned(),
+        todo: "`sextant region status` shows the progress. Check the network path to the other region".to_owned(),
     })
 }
 
@@ -152,7 +152,7 @@ fn few_zones(volume: &Volume) -> Option<Problem> {
         for_s: None,
         writes: "Writes go on. The loss of one zone would stop them".to_owned(),
         data: "Nothing is lost. The loss of one zone may lose what was acknowledged".to_owned(),
-        todo: "Add storage nodes in other zones, then clone the volume: a new one lies in three".to_owned(),
+        todo: "Add storage nodes in other zones, then clone the volume: a new volume spans three zones".to_owned(),
     })
 }
 
@@ -180,7 +180,7 @@ fn of_node(node: &Node, report: &Report) -> Option<Problem> {
         }
     };
     let todo = match (node.alive, copies) {
-        (false, 0) => "None: start it again if it is still wanted".to_owned(),
+        (false, 0) => "No action is needed: start it again if it is still wanted".to_owned(),
         (false, _) if node.maintenance_s.is_some() => format!(
             "It is under maintenance{}: start it again by then, or its copies move to a spare node in az {}",
             Since(node.maintenance_s),
@@ -207,8 +207,8 @@ fn of_member(member: &Member, report: &Report) -> Option<Problem> {
     let (all, alive) = (voters().count(), voters().filter(|member| member.alive).count());
     let spare = alive.saturating_sub(all / 2 + 1);
     let writes = match spare {
-        0 => format!("Writes go on; should one more of the {all} members go, no engine can open a volume"),
-        _ => format!("Writes go on; {spare} more of the {all} members may go"),
+        0 => format!("Writes go on; should one more of the {all} members fail, no engine can open a volume"),
+        _ => format!("Writes go on; {spare} more of the {all} members may fail"),
     };
     let who = format!("metadata member {} at {}", member.id, member.address);
     Some(Problem {

@@ -55,7 +55,7 @@ impl Display for Report {
             writeln!(f, "\nstandby    {instance} at {advertise}, waits for volume {volume}")?;
         }
         if !self.leftovers.is_empty() {
-            writeln!(f, "\nleft over   copies that nobody needs; their nodes are dropping them")?;
+            writeln!(f, "\nleft over   copies that are no longer needed; their nodes are dropping them")?;
         }
         for Leftover { node, volume, pg } in &self.leftovers {
             writeln!(f, "    node {:<4} volume {volume}, pg {pg}", node.0)?;
@@ -95,7 +95,7 @@ impl Display for Volume {
         )?;
         match (&self.writer, &self.paused) {
             (None, Some(Paused { instance, address, .. })) => {
-                writeln!(f, "  writer   {instance} at {address}, which rests until a client comes")?;
+                writeln!(f, "  writer   {instance} at {address}, paused until a client connects")?;
             }
             (None, None) => writeln!(f, "  writer   none")?,
             (Some(writer), _) => {

@@ -68,7 +68,7 @@ fn heading(report: &Report) -> Line<'static> {
 }
 
 fn figures(sample: &Sample, before: Option<&Sample>) -> Line<'static> {
-    let Some(before) = before else { return Line::from("rates come with the next look") };
+    let Some(before) = before else { return Line::from("rates appear after the next refresh") };
     let rates = sample.rates(before);
     Line::from(format!(
         "{:.0} statements/s   {:.0} errors/s   {:.0} commits/s of {:.1} ms   log {}/s   oldest commit waits {:.1} s",

@@ -41,13 +41,13 @@ pub(crate) struct Check {
 /// Invariants that can be seen from outside: id, statement, what is counted.
 const INVARIANTS: [(&str, &str, &str); 8] = [
     ("I1", "what the writer calls durable is on a write quorum", "protection groups"),
-    ("I2", "points and epochs of a copy do not go back", "copies"),
-    ("I3", "no copy is ahead of the granted epoch; an opening truncated in one way", "protection groups"),
-    ("I5", "copies become equal: SCLs, and bytes of pages at one read point", "copies and pages"),
+    ("I2", "the LSNs and epochs of a copy never decrease", "copies"),
+    ("I3", "no copy is ahead of the granted epoch; copies agree on each recovery's truncation", "protection groups"),
+    ("I5", "copies converge: equal SCLs, and identical pages at one read point", "copies and pages"),
     ("I6", "a page is served with its own id and the right checksum", "page images"),
     ("I7", "no page is newer than its read point", "page images"),
-    ("I8", "one member set per membership epoch; its quorums meet and survive a zone", "protection groups"),
-    ("I10", "the granted volume epoch does not go back", "volumes"),
+    ("I8", "one member set per membership epoch; its quorums overlap and survive a zone", "protection groups"),
+    ("I10", "the granted volume epoch never decreases", "volumes"),
 ];
 
 impl Report {
@@ -109,7 +109,7 @@ impl Display for Report {
             check.violations.iter().try_for_each(|what| writeln!(f, "     violated: {what}"))?;
             check.unchecked.iter().try_for_each(|why| writeln!(f, "     not checked: {why}"))?;
         }
-        f.write_str(if self.ok { "everything that was checked holds" } else { "VIOLATED" })
+        f.write_str(if self.ok { "all checked invariants hold" } else { "VIOLATED" })
     }
 }
 

@@ -87,11 +87,11 @@ pub(crate) enum DropError {
     #[error(transparent)]
     Meta(MetaError),
     #[error(
-        "volume \"{name}\" is open at {holder}; nothing was changed. Stop that engine first; if it is dead, its lease is over \
+        "volume \"{name}\" is open at {holder}; nothing was changed. Stop that engine first; if it is dead, its lease expires \
          within {remaining_ms} ms: try again then"
     )]
     Open { name: String, holder: String, remaining_ms: u64 },
-    #[error("nothing was changed: say --yes to drop volume \"{name}\" and all that is in it for good")]
+    #[error("nothing was changed: pass --yes to drop volume \"{name}\" and all its data permanently")]
     NotConfirmed { name: String },
     #[error("cannot print: {0}")]
     Print(#[from] std::io::Error),

@@ -71,12 +71,12 @@ impl Display for Plan {
         let Plan { volume, id, epoch, pgs, nodes, .. } = self;
         writeln!(f, "volume \"{volume}\" ({id}), epoch {epoch}")?;
         match &self.writer {
-            Some(writer) => writeln!(f, "  last writer  {writer}; refused while its lease runs")?,
-            None => writeln!(f, "  last writer  none, or it gave the volume back")?,
+            Some(writer) => writeln!(f, "  last writer  {writer}; the drop is refused while its lease runs")?,
+            None => writeln!(f, "  last writer  none, or it released the volume")?,
         }
         write!(
             f,
-            "  to be gone   {pgs} protection groups on {} storage nodes, and all data in them",
+            "  to delete    {pgs} protection groups on {} storage nodes, and all data in them",
             nodes.len()
         )
     }

@@ -78,7 +78,7 @@ impl Supervisor<'_> {
             // Retain the last policy, but start and stop nothing.
             PollResult::Unreadable(why) => {
                 if self.scaling.said != why {
-                    print_line(&format!("replicas stay as they are: {why}"));
+                    print_line(&format!("autoscaling leaves the replicas unchanged: {why}"));
                     self.scaling.said = why;
                 }
                 return false;

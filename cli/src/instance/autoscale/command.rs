@@ -30,9 +30,9 @@ impl FromStr for Command {
     /// Splits words by shell quoting rules, without any expansion.
     fn from_str(text: &str) -> Result<Command, String> {
         let words = shlex::split(text)
-            .ok_or("a quotation mark has no other one, or the text ends with a backslash")?;
+            .ok_or("the command has an unmatched quotation mark, or ends with a backslash")?;
         let mut words = words.into_iter();
-        let program = words.next().filter(|program| !program.is_empty()).ok_or("it names no program")?;
+        let program = words.next().filter(|program| !program.is_empty()).ok_or("the command names no program")?;
         Ok(Command { program, arguments: words.collect() })
     }
 }

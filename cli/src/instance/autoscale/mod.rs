@@ -93,19 +93,19 @@ struct Elsewhere {
 }
 
 fn time(text: &str) -> Result<u32, String> {
-    parse_duration_seconds(text).ok_or_else(|| format!("\"{text}\" is no time: write 10s, 5m or 1h"))
+    parse_duration_seconds(text).ok_or_else(|| format!("\"{text}\" is not a valid time: write 10s, 5m or 1h"))
 }
 
 /// An invalid autoscaling request, or a failure to access the policy file.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum AutoscaleError {
-    #[error("say how many replicas there may be at the most: --max N")]
+    #[error("specify the maximum number of replicas with --max N")]
     NoMaximum,
     #[error("the minimum, {min}, is above the maximum, {max}")]
     MinimumAboveMaximum { min: u16, max: u16 },
     #[error(
-        "--meta names a cluster that no `sextant dev` runs here: say how its replicas are started and stopped, with --start-command and \
+        "--meta names a cluster that is not a local `sextant dev` cluster: specify how its replicas are started and stopped, with --start-command and \
          --stop-command"
     )]
     NoCommands,
@@ -153,7 +153,7 @@ impl Display for Kept {
             None => write!(f, "replicas do not come and go by load")?,
         }
         if self.autoscale.is_some() && !self.running {
-            write!(f, ". The cluster does not run: it is so from its next start on")?;
+            write!(f, ". The cluster is not running: this takes effect at its next start")?;
         }
         if self.state == State::Planned {
             write!(f, "\nnothing was changed: --dry-run")?;

@@ -298,7 +298,7 @@ impl Plan {
         }
         self.above = None;
         if needed > max {
-            return self.tell("no more are allowed", &format!("{demand}, above the target of {target} %"));
+            return self.tell("no more replicas are allowed", &format!("{demand}, above the target of {target} %"));
         }
         self.told = "";
         if count == min || count > serving.len() || !demand.can_spare_one(target) {
@@ -325,7 +325,7 @@ impl Plan {
         free.sort_by_key(|place| self.own[*place].failures);
         free.truncate(more);
         if free.is_empty() {
-            return self.tell("no instance is left to be started", why);
+            return self.tell("no spare instance is available to start", why);
         }
         (self.above, self.told) = (None, "");
         let mut tasks = Vec::new();
