@@ -35,6 +35,13 @@ fn on_open(database: &Arc<OpenDatabase>) -> BoxFuture<'_, SqlResult<()>> {
 }
 
 impl Database {
+    /// Whether the database has been dropped.
+    #[deprecated(since = "0.3.0", note = "renamed to `is_dropped`")]
+    #[must_use]
+    pub fn is_gone(&self) -> bool {
+        self.is_dropped()
+    }
+
     /// Opens the database on a volume, formatting the volume if it is new. `cache_bytes` limits the page cache. Temporary files go
     /// to the system's temporary directory.
     pub fn open(

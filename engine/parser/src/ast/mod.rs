@@ -36,3 +36,7 @@ pub use trigger::*;
 pub use utility::*;
 pub use write::*;
 pub use xml::*;
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `SourcePosition`")]
+pub use self::SourcePosition as At;
