@@ -35,7 +35,9 @@ pub(crate) enum ArchiveKeyError {
     Key(#[from] KeyError),
     #[error(transparent)]
     File(#[from] ConfigError),
-    #[error("archive_key_file and archive_key_command name two keys; set only one. To use several keys, list them in one file, one a line")]
+    #[error(
+        "archive_key_file and archive_key_command name two keys; set only one. To use several keys, list them in one file, one a line"
+    )]
     Both,
 }
 

@@ -447,7 +447,10 @@ async fn name(database: &Arc<Database>, wanted: Option<&str>) -> Result<(), Engi
 
 /// Lets running statements finish for up to `drain`, then stops them.
 async fn stop(server: &Server, drain: Duration) {
-    tracing::info!(connections = server.connections(), "stopping: sessions end when their current statement finishes");
+    tracing::info!(
+        connections = server.connections(),
+        "stopping: sessions end when their current statement finishes"
+    );
     if !server.end(End::Drain, drain).await {
         tracing::warn!(
             connections = server.connections(),

@@ -62,7 +62,9 @@ pub enum EngineError {
     #[error("{0}")]
     Dropped(VolumeError),
     /// The volume is lost to this engine for another reason.
-    #[error("this engine lost access to the volume: {0}. Acknowledged commits are safe; start the engine again")]
+    #[error(
+        "this engine lost access to the volume: {0}. Acknowledged commits are safe; start the engine again"
+    )]
     Lost(VolumeError),
 }
 
@@ -229,7 +231,10 @@ async fn keep_cache(
             Some(pool)
         }
         Err(why) => {
-            tracing::info!(why, "the replica's page cache cannot be kept; pages will be read from storage again");
+            tracing::info!(
+                why,
+                "the replica's page cache cannot be kept; pages will be read from storage again"
+            );
             None
         }
     }

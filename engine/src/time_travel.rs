@@ -57,8 +57,9 @@ impl TimeTravel {
     /// Returns the database as of `micros` (Unix time in microseconds).
     pub(crate) async fn at(&self, micros: u64) -> SqlResult<Arc<Database>> {
         let Some(archive) = &self.archive else {
-            return Err(SqlError::unsupported("sextant.as_of on this engine")
-                .hint("Set `archive` in the engine's configuration to the archive that the storage nodes use."));
+            return Err(SqlError::unsupported("sextant.as_of on this engine").hint(
+                "Set `archive` in the engine's configuration to the archive that the storage nodes use.",
+            ));
         };
         let found = point_at(archive.clone(), self.meta.clone(), (self.of, self.name.clone()), micros).await;
         let Located { archive, of, about, lsn, .. } = found.map_err(unseen)?;

@@ -51,7 +51,9 @@ pub enum VolumeHistoryError {
     #[error("at that point the volume still depended on its origin volume for some pages")]
     OfOrigin,
     /// The requested time is outside the archived range.
-    #[error("the requested time is outside the archived range: the archive covers {first} to {last} (Unix time)")]
+    #[error(
+        "the requested time is outside the archived range: the archive covers {first} to {last} (Unix time)"
+    )]
     NoSuchTime {
         /// The earliest archived second (Unix time).
         first: u32,

@@ -75,9 +75,7 @@ pub enum MetaError {
     #[error("there is no volume with id {id}")]
     UnknownVolumeId { id: VolumeId },
     /// The volume was dropped. Its writer, if still running, must stop.
-    #[error(
-        "volume {id} was dropped: it can no longer be read or written, and its space is being freed"
-    )]
+    #[error("volume {id} was dropped: it can no longer be read or written, and its space is being freed")]
     VolumeDropped { id: VolumeId },
     /// The storage node is not registered, and must register again.
     #[error("storage node {node} is not registered; register it first")]

@@ -68,7 +68,10 @@ impl Access {
             return Ok(());
         }
         Err(match self.token {
-            Some(_) => (StatusCode::UNAUTHORIZED, "this endpoint requires the token from the process's http_token setting"),
+            Some(_) => (
+                StatusCode::UNAUTHORIZED,
+                "this endpoint requires the token from the process's http_token setting",
+            ),
             None => (
                 StatusCode::FORBIDDEN,
                 "this endpoint is served on its own host only, under the name localhost. For remote access, set http_token",

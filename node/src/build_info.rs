@@ -8,10 +8,13 @@ pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Registers `sextant_build_info` with this process's role. Only the first call has an effect.
 pub fn register(role: &str) {
-    let opts = Opts::new("sextant_build_info", "Always 1; the labels hold the role, version and feature level of this process")
-        .const_label("role", role)
-        .const_label("version", VERSION)
-        .const_label("level", Level::OURS.to_string());
+    let opts = Opts::new(
+        "sextant_build_info",
+        "Always 1; the labels hold the role, version and feature level of this process",
+    )
+    .const_label("role", role)
+    .const_label("version", VERSION)
+    .const_label("level", Level::OURS.to_string());
     if let Ok(gauge) = IntGauge::with_opts(opts) {
         gauge.set(1);
         // Registration fails if the metric already exists, which is harmless.

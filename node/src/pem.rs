@@ -73,7 +73,10 @@ pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsErro
 /// The file cannot be read or contains no key.
 pub fn key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {
     PrivateKeyDer::from_pem_slice(&read(path)?).map_err(|error| {
-        TlsError::content(path, format!("no private key in PEM format that can be read without a passphrase: {error}"))
+        TlsError::content(
+            path,
+            format!("no private key in PEM format that can be read without a passphrase: {error}"),
+        )
     })
 }
 

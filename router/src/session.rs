@@ -155,7 +155,11 @@ impl Session {
                 self.change_engine().await;
             }
             if *stop.borrow_and_update() && self.cycles.has_nothing_in_flight() {
-                return Err(fatal("57P01", "terminating connection because the router is shutting down".to_owned(), ""));
+                return Err(fatal(
+                    "57P01",
+                    "terminating connection because the router is shutting down".to_owned(),
+                    "",
+                ));
             }
             self.client.try_flush()?;
             if let Some(backend) = &mut self.backend

@@ -62,7 +62,9 @@ impl AppendStatus {
         if self.no_log_file_for.is_some() && self.is_log_full {
             Some("the device is full: log writes are refused, reads continue. Give it space")
         } else if self.no_log_file_for.is_some() {
-            Some("the device is full: log writes will be refused once the active log file is full. Give it space")
+            Some(
+                "the device is full: log writes will be refused once the active log file is full. Give it space",
+            )
         } else if self.no_images_for.is_some() {
             Some(
                 "the device has no space for page images: log is retained, and writes will be refused once memory is full. Give it space",

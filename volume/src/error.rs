@@ -19,9 +19,7 @@ pub enum VolumeError {
         current: VolumeEpoch,
     },
     /// The volume was dropped. This instance must stop.
-    #[error(
-        "volume {volume} was dropped: it can no longer be read or written; this writer must stop"
-    )]
+    #[error("volume {volume} was dropped: it can no longer be read or written; this writer must stop")]
     Dropped {
         /// The dropped volume's ID. A new volume with the same name has a different ID.
         volume: VolumeId,

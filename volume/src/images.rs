@@ -30,8 +30,10 @@ impl PageImage {
 
     /// Wraps `bytes` after verifying their size, checksum and page ID.
     fn checked(bytes: Bytes, page: PageId) -> Result<PageImage, String> {
-        let image =
-            bytes.first_chunk().filter(|_| bytes.len() == PAGE_SIZE).ok_or("the page image has the wrong size")?;
+        let image = bytes
+            .first_chunk()
+            .filter(|_| bytes.len() == PAGE_SIZE)
+            .ok_or("the page image has the wrong size")?;
         page::verify(image, page).map_err(|error| error.to_string())?;
         Ok(PageImage(bytes))
     }

@@ -183,7 +183,9 @@ impl Volume {
             Ok(Err(error)) => {
                 tracing::warn!(%error, "closed the volume although some log could not be made durable")
             }
-            Err(_) => tracing::warn!(%last, vdl = %self.vdl(), "closed the volume before all log was durable"),
+            Err(_) => {
+                tracing::warn!(%last, vdl = %self.vdl(), "closed the volume before all log was durable")
+            }
         }
         let (reply, done) = oneshot::channel();
         if self.commands.send(Command::Close { reply }).is_ok() {

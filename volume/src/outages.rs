@@ -128,7 +128,9 @@ impl Outages {
             {
                 let writes = match blocked {
                     0 => "writes go on with the other copies".to_owned(),
-                    _ => format!("commits to {blocked} of {missing} protection groups on that node are blocked"),
+                    _ => format!(
+                        "commits to {blocked} of {missing} protection groups on that node are blocked"
+                    ),
                 };
                 lines.push(OutageMessage::Warning(format!(
                     "{} takes no log{}: {writes}",

@@ -100,7 +100,11 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     }
     let (after, files) = (node.metrics()?, |metrics: &Metrics, how| metrics.labelled("log_files_total", how));
     let new = |how| files(&after, how) - files(&warm, how);
-    table.row(format!("log files in these rounds: {:.0} recycled, {:.0} created", new("reused"), new("made")));
+    table.row(format!(
+        "log files in these rounds: {:.0} recycled, {:.0} created",
+        new("reused"),
+        new("made")
+    ));
     for case in &cases {
         let name = format!("append_{}k_{}_vs_fio", case.kib, case.senders);
         table.figure(name, paired_ratio(&case.ours, &case.device), "ratio");

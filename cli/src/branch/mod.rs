@@ -130,9 +130,7 @@ pub(crate) enum BranchError {
     Document(#[from] DocumentError),
     #[error(transparent)]
     Point(PointError),
-    #[error(
-        "specify the archive with --archive; only a `sextant dev` cluster has a default location"
-    )]
+    #[error("specify the archive with --archive; only a `sextant dev` cluster has a default location")]
     NoArchive,
     #[error("the archive does not cover that time: it covers {first} to {last} (UTC)")]
     NoSuchTime { first: String, last: String },

@@ -59,7 +59,10 @@ impl Display for Outcome {
         }
         write!(f, "{table}")?;
         match self.0.iter().any(|taken| taken.error.is_none()) {
-            true => write!(f, "the change lasts until the process ends: add it to the configuration file to keep it"),
+            true => write!(
+                f,
+                "the change lasts until the process ends: add it to the configuration file to keep it"
+            ),
             false => write!(f, "nothing was changed"),
         }
     }

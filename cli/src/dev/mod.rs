@@ -193,7 +193,9 @@ pub(crate) enum DevError {
     NotStarted { reason: String },
     #[error("the cluster in {dir} runs but does not answer SQL after {seconds} s; it was left running. See {dir}/logs, or stop it with `sextant dev stop --data {dir}`", dir = .dir.display())]
     NotReady { dir: PathBuf, seconds: u64 },
-    #[error("the supervisor {pid} did not stop within {seconds} s; its child processes were asked to stop. See the logs")]
+    #[error(
+        "the supervisor {pid} did not stop within {seconds} s; its child processes were asked to stop. See the logs"
+    )]
     NotStopped { pid: u32, seconds: u64 },
 }
 

@@ -159,7 +159,9 @@ impl Supervisor<'_> {
             std::thread::Builder::new().name("follow".to_owned()).spawn(move || runtime.block_on(follow()))
         });
         if let Err(error) = began {
-            print_line(&format!("cannot start the thread that makes the volume follow the other region: {error}"));
+            print_line(&format!(
+                "cannot start the thread that makes the volume follow the other region: {error}"
+            ));
         }
     }
 

@@ -214,8 +214,11 @@ fn engine(report: &Report, volume: &Volume, hosts: &BTreeSet<IpAddr>) -> Option<
     let writer = volume.writer.as_ref().filter(|writer| writer.alive && is_gone(&writer.http))?;
     let next = report.standbys.iter().find(|one| one.volume == volume.id && !is_gone(&one.http));
     let reason = match next {
-        Some(next) => format!("{} is on standby elsewhere: SQL pauses until it has taken over", next.instance),
-        None => "no other engine waits on standby elsewhere: there would be no SQL until one is started".to_owned(),
+        Some(next) => {
+            format!("{} is on standby elsewhere: SQL pauses until it has taken over", next.instance)
+        }
+        None => "no other engine waits on standby elsewhere: there would be no SQL until one is started"
+            .to_owned(),
     };
     let who = format!("engine {} of volume {}", writer.instance, volume.name);
     Some(Other { who, can_stop: next.is_some(), reason })

@@ -94,7 +94,10 @@ impl Display for Follows {
         writeln!(f, "volume \"{volume}\" {verb} volume \"{of}\" of cluster {of_cluster}")?;
         match from_lsn {
             Some(lsn) => writeln!(f, "replication starts with a copy of all pages as of LSN {lsn}")?,
-            None => writeln!(f, "it resumes from its existing data, provided that the source volume has all of its log")?,
+            None => writeln!(
+                f,
+                "it resumes from its existing data, provided that the source volume has all of its log"
+            )?,
         }
         if let Some(left) = left {
             writeln!(f, "its previous data is in volume \"{left}\"")?;

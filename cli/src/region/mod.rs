@@ -63,7 +63,9 @@ pub(crate) enum RegionError {
         "specify the archive of {whose} with --archive; only a `sextant dev` cluster has a default location"
     )]
     NoArchive { whose: &'static str },
-    #[error("the source and the target are the same cluster: a volume can only follow a volume of another cluster")]
+    #[error(
+        "the source and the target are the same cluster: a volume can only follow a volume of another cluster"
+    )]
     Itself,
     #[error(
         "there is a volume \"{name}\" here with data of its own, and it was left as it is. --anew keeps it under another name and has a \

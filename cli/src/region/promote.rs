@@ -70,7 +70,10 @@ impl Display for Promoted {
                 "volume \"{volume}\" is now writable in this region; promotion took {took_ms} ms. {loss}"
             ),
             false => {
-                write!(f, "volume \"{volume}\" would become writable in this region. {loss}\nnothing was changed: --dry-run")
+                write!(
+                    f,
+                    "volume \"{volume}\" would become writable in this region. {loss}\nnothing was changed: --dry-run"
+                )
             }
         }
     }
@@ -133,8 +136,7 @@ pub(super) async fn switchover(options: Switchover) -> Result<(), RegionError> {
     if lag_ms.is_none_or(|ms| ms > LAG_MAX_MS) {
         let why =
             region["problem"].as_str().or(region["state"].as_str()).unwrap_or("its engine does not answer");
-        let what =
-            format!("volume \"{name}\" lags too far behind the other region to take its place: {why}");
+        let what = format!("volume \"{name}\" lags too far behind the other region to take its place: {why}");
         return Err(RegionError::NotReady { what });
     }
     let other = MetaClient::new(follows.meta.clone()).operated_by(&crate::target::operator());
@@ -186,9 +188,8 @@ async fn until_equal(
         }
         if began.elapsed() > STEP {
             let now = match end {
-                None => {
-                    "The other region's engine did not hand the volume over; it has resumed writing".to_owned()
-                }
+                None => "The other region's engine did not hand the volume over; it has resumed writing"
+                    .to_owned(),
                 Some(end) => format!(
                     "This region has the log up to LSN {}, of {end}; the other region has resumed writing",
                     have.unwrap_or(0)
@@ -210,7 +211,8 @@ async fn until_written(client: &MetaClient, name: &str) -> Result<(), RegionErro
             return Ok(());
         }
         if began.elapsed() > STEP {
-            let now = "It becomes writable once an engine runs for it in this region: see `sextant status`".to_owned();
+            let now = "It becomes writable once an engine runs for it in this region: see `sextant status`"
+                .to_owned();
             let what = format!("volume \"{name}\" is promoted, and no engine writes it");
             return Err(RegionError::NotDone { what, seconds: STEP.as_secs(), now });
         }

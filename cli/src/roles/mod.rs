@@ -114,7 +114,8 @@ fn token(flag: Option<String>, file: Option<String>) -> Result<Option<String>, R
     match &token {
         Some(token) if token.len() < 8 || !token.bytes().all(|byte| byte.is_ascii_graphic()) => {
             Err(RoleError::Wrong(
-                "http_token must have 8 or more letters, digits or punctuation marks, without spaces".to_owned(),
+                "http_token must have 8 or more letters, digits or punctuation marks, without spaces"
+                    .to_owned(),
             ))
         }
         _ => Ok(token),

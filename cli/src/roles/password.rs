@@ -33,7 +33,8 @@ pub(crate) fn initial_verifier(file: Option<&Path>) -> Result<Option<Verifier>, 
         return Ok(Some(verifier));
     }
     let mut salt = [0; SALT_BYTES];
-    getrandom::fill(&mut salt).map_err(|error| RoleError::Wrong(format!("cannot generate a random salt: {error}")))?;
+    getrandom::fill(&mut salt)
+        .map_err(|error| RoleError::Wrong(format!("cannot generate a random salt: {error}")))?;
     Ok(Some(Verifier::new(password, salt)))
 }
 

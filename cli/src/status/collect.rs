@@ -272,8 +272,8 @@ impl Health {
         let is_full = detail["device_full"] == true;
         let told = detail["problem"].as_str().map(str::to_owned);
         // Older nodes report only `device_full`, without a problem text.
-        let problem =
-            told.or_else(|| is_full.then(|| "the device is full: new log is refused, reads go on".to_owned()));
+        let problem = told
+            .or_else(|| is_full.then(|| "the device is full: new log is refused, reads go on".to_owned()));
         let seconds = |name: &str| detail[name].as_u64();
         Health {
             space: space(detail),

@@ -138,7 +138,8 @@ fn region(volume: &Volume) -> Option<Problem> {
         for_s: None,
         writes: "Writes go on in the other region, unless a lag bound is set".to_owned(),
         data: "Commits acknowledged there in the meantime would be lost if that region failed".to_owned(),
-        todo: "`sextant region status` shows the progress. Check the network path to the other region".to_owned(),
+        todo: "`sextant region status` shows the progress. Check the network path to the other region"
+            .to_owned(),
     })
 }
 
@@ -152,7 +153,8 @@ fn few_zones(volume: &Volume) -> Option<Problem> {
         for_s: None,
         writes: "Writes go on. The loss of one zone would stop them".to_owned(),
         data: "Nothing is lost. The loss of one zone may lose what was acknowledged".to_owned(),
-        todo: "Add storage nodes in other zones, then clone the volume: a new volume spans three zones".to_owned(),
+        todo: "Add storage nodes in other zones, then clone the volume: a new volume spans three zones"
+            .to_owned(),
     })
 }
 

@@ -42,11 +42,19 @@ pub(crate) struct Check {
 const INVARIANTS: [(&str, &str, &str); 8] = [
     ("I1", "what the writer calls durable is on a write quorum", "protection groups"),
     ("I2", "the LSNs and epochs of a copy never decrease", "copies"),
-    ("I3", "no copy is ahead of the granted epoch; copies agree on each recovery's truncation", "protection groups"),
+    (
+        "I3",
+        "no copy is ahead of the granted epoch; copies agree on each recovery's truncation",
+        "protection groups",
+    ),
     ("I5", "copies converge: equal SCLs, and identical pages at one read point", "copies and pages"),
     ("I6", "a page is served with its own id and the right checksum", "page images"),
     ("I7", "no page is newer than its read point", "page images"),
-    ("I8", "one member set per membership epoch; its quorums overlap and survive a zone", "protection groups"),
+    (
+        "I8",
+        "one member set per membership epoch; its quorums overlap and survive a zone",
+        "protection groups",
+    ),
     ("I10", "the granted volume epoch never decreases", "volumes"),
 ];
 

@@ -68,7 +68,11 @@ fn two_looks(first: &ClusterSnapshot, second: &ClusterSnapshot, report: &mut Rep
         let zones: BTreeSet<AzId> = info.members.iter().map(|member| member.az).collect();
         let is_sound = match zones.len() {
             0..=2 => {
-                let why = format!("group {} lies in {} zones, and cannot survive the loss of one", info.pg, zones.len());
+                let why = format!(
+                    "group {} lies in {} zones, and cannot survive the loss of one",
+                    info.pg,
+                    zones.len()
+                );
                 report.unchecked("I8", why);
                 Ok(())
             }
@@ -119,7 +123,9 @@ async fn durability(group: &Group<'_>, vdl: Lsn, nodes: &mut Nodes, report: &mut
             let copies: Vec<Lsn> = group.copies.iter().map(|(_, state)| state.scl).collect();
             report.checked("I1", i01_durability::durable_log_is_on_quorum(group.info.pg, vdl, next, &copies));
         }
-        Err(error) => report.unchecked("I1", format!("{name}: node {best} did not return its log chain: {error}")),
+        Err(error) => {
+            report.unchecked("I1", format!("{name}: node {best} did not return its log chain: {error}"))
+        }
     }
 }
 

@@ -66,7 +66,9 @@ pub(super) async fn add_missing_system_objects(
     let tables = tables(&mut txn, &missing).await?;
     for (def, row) in describe(tables.values()).into_iter().chain(roles) {
         let table = view.table(def.oid).map(AsRef::as_ref).or(tables.get(&def.oid));
-        let table = table.ok_or_else(|| SqlError::corrupt(format!("system table {} is missing from the catalog", def.name)))?;
+        let table = table.ok_or_else(|| {
+            SqlError::corrupt(format!("system table {} is missing from the catalog", def.name))
+        })?;
         relation::insert(&mut txn, table, &row).await?;
     }
     txn.commit().await?;

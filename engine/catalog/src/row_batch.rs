@@ -54,7 +54,11 @@ impl RowBatch {
     pub fn push(&mut self, row: impl IntoIterator<Item = Datum>) {
         self.data.extend(row);
         self.count += 1;
-        debug_assert_eq!(self.data.len(), self.count * self.width, "every row must have the batch's number of columns");
+        debug_assert_eq!(
+            self.data.len(),
+            self.count * self.width,
+            "every row must have the batch's number of columns"
+        );
     }
 
     /// Appends the row that `fill` writes. The row is discarded if `fill` fails or returns false.
@@ -63,7 +67,11 @@ impl RowBatch {
         match fill(&mut self.data) {
             Ok(true) => {
                 self.count += 1;
-                debug_assert_eq!(self.data.len(), self.count * self.width, "every row must have the batch's number of columns");
+                debug_assert_eq!(
+                    self.data.len(),
+                    self.count * self.width,
+                    "every row must have the batch's number of columns"
+                );
                 Ok(true)
             }
             other => {

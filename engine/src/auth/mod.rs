@@ -206,7 +206,9 @@ impl Authenticator {
             }
         }
         if asked && self.files == Files::default() {
-            tracing::warn!("SIGHUP changes nothing: no authentication rules or certificate are configured to reload");
+            tracing::warn!(
+                "SIGHUP changes nothing: no authentication rules or certificate are configured to reload"
+            );
         }
         now
     }

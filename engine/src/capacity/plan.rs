@@ -183,7 +183,10 @@ impl Plan {
         let allowed = self.current_size.processors;
         let is_wanted = used.processors >= BUSY * allowed || used.waiting >= WAITING;
         if is_wanted && allowed < *self.bounds.processors.end() {
-            let why = format!("{:.2} processors were used, and {:.2} threads waited", used.processors, used.waiting);
+            let why = format!(
+                "{:.2} processors were used, and {:.2} threads waited",
+                used.processors, used.waiting
+            );
             return Some((2.0 * allowed, why));
         }
         if allowed < self.least.processors {

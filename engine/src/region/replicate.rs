@@ -229,7 +229,9 @@ impl RegionFollower<'_> {
         }
         if self.volume.last() != begins {
             let end = self.volume.last();
-            return Ok(Err(format!("the archive has pages up to LSN {end}, but they are needed up to {begins}")));
+            return Ok(Err(format!(
+                "the archive has pages up to LSN {end}, but they are needed up to {begins}"
+            )));
         }
         tracing::info!(pages = count, seconds = began.elapsed().as_secs(), "all pages are copied");
         Ok(Ok(()))

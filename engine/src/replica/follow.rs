@@ -298,7 +298,9 @@ impl ReplicaTask {
                     tracing::info!("reconnected to the writer; the cache is kept");
                     return Ok(following);
                 }
-                Ok(_) => return Err("the writer no longer has the log that this replica needs next".to_owned()),
+                Ok(_) => {
+                    return Err("the writer no longer has the log that this replica needs next".to_owned());
+                }
                 Err(why) if since.elapsed() > ALONE => return Err(why),
                 Err(why) => tracing::debug!(why, "cannot reach the writer yet"),
             }

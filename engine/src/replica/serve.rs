@@ -234,7 +234,8 @@ async fn upgrade(
     let peer = caller.addr;
     let asked = request.headers().get(header::UPGRADE).is_some_and(|wanted| wanted == PROTOCOL);
     if !asked {
-        return (StatusCode::UPGRADE_REQUIRED, "this endpoint accepts only replication connections").into_response();
+        return (StatusCode::UPGRADE_REQUIRED, "this endpoint accepts only replication connections")
+            .into_response();
     }
     let Some(source) = probe.source() else {
         return (StatusCode::SERVICE_UNAVAILABLE, "this engine is not the volume's writer").into_response();

@@ -165,7 +165,10 @@ impl List {
                 Some(ObjectName::Run { from, to, .. }) if from == run.from && to == run.to
             );
             if !named || run.from > run.to {
-                return wrong(format!("object name {} does not match the run {} to {}", run.object, run.from, run.to));
+                return wrong(format!(
+                    "object name {} does not match the run {} to {}",
+                    run.object, run.from, run.to
+                ));
             }
             if run.from < before {
                 return wrong(format!("{} begins before the end of the previous run", run.object));

@@ -89,7 +89,9 @@ pub enum WriteError {
         needs: Lsn,
     },
     /// An image is not known to be complete up to the run's start.
-    #[error("gap in the archived log: the image of {page:?} is complete up to {complete:?}, but the run begins at {from:?}")]
+    #[error(
+        "gap in the archived log: the image of {page:?} is complete up to {complete:?}, but the run begins at {from:?}"
+    )]
     OldImage {
         page: PageId,
         /// The LSN up to which the image is known to include all of the page's records.

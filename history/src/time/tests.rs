@@ -134,7 +134,7 @@ fn a_group_whose_list_is_lost_is_not_taken_for_empty() {
         let archive = MemoryArchive::new();
         let whole = history(&archive, archived(&archive, 0).await).await;
         assert_eq!(whole.check(Lsn(600)), Ok(()));
-        let list = group_of(1).object(&crate::name::ObjectName::List { number: 1 }.to_string());
+        let list = group_of(1).object(crate::name::ObjectName::List { number: 1 }.to_string());
         crate::archive::Archive::delete(&archive, &list).await.expect("deleted");
         let mut lost =
             VolumeHistory::open(&archive, (group().cluster, group().segment.volume)).await.expect("opens");

@@ -202,7 +202,10 @@ fn log_statement_wait(statement: StatementId, payload: &[u8], time: Duration) {
 
 async fn client(member: &Member, caller: Caller, payload: &[u8]) -> Vec<u8> {
     let answer: Result<Reply> = if payload.len() > COMMAND_MAX {
-        Err(MetaError::refused(format!("a request may have at most {COMMAND_MAX} bytes, but this one has {}", payload.len())))
+        Err(MetaError::refused(format!(
+            "a request may have at most {COMMAND_MAX} bytes, but this one has {}",
+            payload.len()
+        )))
     } else {
         match serde_json::from_slice(payload) {
             Ok(request) => tokio::time::timeout(ANSWER_LIMIT, member.handle_request(request, caller))

@@ -244,7 +244,9 @@ impl Member {
                 return Ok(grant);
             }
         }
-        Err(MetaError::unavailable("the request repeatedly conflicted with other instances acquiring the volume"))
+        Err(MetaError::unavailable(
+            "the request repeatedly conflicted with other instances acquiring the volume",
+        ))
     }
 
     /// Returns the ended lease if `name` is next in line, or `None` if `name` already holds the lease.

@@ -72,9 +72,16 @@ async fn close_gap(member: &Member, purged: u64) -> Result<()> {
                     return member.store.take_state(copy).await;
                 }
                 Ok(copy) => {
-                    tracing::debug!(from = id, end = copy.end, purged, "the other member's state is too old to close the gap before the log")
+                    tracing::debug!(
+                        from = id,
+                        end = copy.end,
+                        purged,
+                        "the other member's state is too old to close the gap before the log"
+                    )
                 }
-                Err(error) => tracing::debug!(from = id, %error, "could not fetch the state from another member"),
+                Err(error) => {
+                    tracing::debug!(from = id, %error, "could not fetch the state from another member")
+                }
             }
         }
         if rounds.is_multiple_of(SAY_EVERY) {

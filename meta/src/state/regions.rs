@@ -21,7 +21,9 @@ fn check(follows: &Upstream) -> Result<()> {
         return Err(MetaError::refused(format!("the archive's name must have 1 to {ARCHIVE_MAX} bytes")));
     }
     if follows.meta.is_empty() || follows.meta.len() > META_MAX {
-        return Err(MetaError::refused(format!("specify 1 to {META_MAX} metadata processes of the other region")));
+        return Err(MetaError::refused(format!(
+            "specify 1 to {META_MAX} metadata processes of the other region"
+        )));
     }
     Ok(())
 }
@@ -54,7 +56,9 @@ impl MetaState {
         }
         check(follows)?;
         if follows.begins.is_none() {
-            return Err(MetaError::refused("a new follower volume needs a starting point, but none was specified"));
+            return Err(MetaError::refused(
+                "a new follower volume needs a starting point, but none was specified",
+            ));
         }
         self.create_with_encryption(id, name, shape, alive)?;
         self.volume_mut(id)?.region.follows = Some(follows.clone());

@@ -137,7 +137,8 @@ fn check(
         Ok(_) => Ok(()),
         Err(rustls::Error::InvalidCertificate(error)) => Err(match error {
             CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
-                "has expired, or its certificate authority has. Renew it: `sextant certs issue --renew`".to_owned()
+                "has expired, or its certificate authority has. Renew it: `sextant certs issue --renew`"
+                    .to_owned()
             }
             // The CAs of different clusters have the same name but different keys, which shows up as a bad signature.
             CertificateError::UnknownIssuer | CertificateError::BadSignature => {

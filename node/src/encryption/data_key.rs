@@ -63,8 +63,10 @@ impl DataKey {
         let damaged = |what: String| KeyError::Damaged { path: path.clone(), what };
         let stored: Stored = serde_json::from_slice(&stored).map_err(|error| damaged(error.to_string()))?;
         if stored.version != VERSION || stored.cipher != CIPHER {
-            let what =
-                format!("key file version {} with cipher {} is not supported by this build", stored.version, stored.cipher);
+            let what = format!(
+                "key file version {} with cipher {} is not supported by this build",
+                stored.version, stored.cipher
+            );
             return Err(damaged(what));
         }
         let mut wrapped = [0; WRAPPED];

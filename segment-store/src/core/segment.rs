@@ -294,7 +294,10 @@ impl Segment {
         self.check_current(epochs)?;
         let volume = self.door.volume;
         if header.epoch > volume {
-            let what = format!("the batch has volume epoch {}, which is newer than the sender's epoch {volume}", header.epoch);
+            let what = format!(
+                "the batch has volume epoch {}, which is newer than the sender's epoch {volume}",
+                header.epoch
+            );
             return Err(SegmentError::BadRequest { what });
         }
         if !self.is_cleared_for(header.epoch) {

@@ -230,9 +230,9 @@ impl Store {
     fn admit(&mut self, ticket: Ticket, request: Request, out: &mut Vec<Action>) -> Result<(), SegmentError> {
         self.take_over(&request, out);
         match request {
-            Request::Hello { .. } => {
-                Err(SegmentError::BadRequest { what: "Hello is allowed only as the first request on a connection".into() })
-            }
+            Request::Hello { .. } => Err(SegmentError::BadRequest {
+                what: "Hello is allowed only as the first request on a connection".into(),
+            }),
             Request::Append(append) => self.admit_append(ticket, &append, out),
             Request::ReadPage { segment, epochs, page, read_point, required_scl } => {
                 let slot = self.slot(segment)?;

@@ -186,7 +186,10 @@ impl Ring {
                 std::thread::sleep(RETRY);
             }
         }
-        Err(io::Error::new(io::ErrorKind::ResourceBusy, "the io_uring submission queue is still full after retries"))
+        Err(io::Error::new(
+            io::ErrorKind::ResourceBusy,
+            "the io_uring submission queue is still full after retries",
+        ))
     }
 
     fn queue(&self, entry: squeue::Entry) {

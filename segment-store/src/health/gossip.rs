@@ -196,7 +196,10 @@ async fn fetch_log(
     let most = health.options.burst();
     let (mut bytes, mut part) = (0, part_above(after).await?);
     if part.batches.is_empty() {
-        return Err(wrong(peer, format!("it returned no log above {after}, although it is complete up to {up_to}")));
+        return Err(wrong(
+            peer,
+            format!("it returned no log above {after}, although it is complete up to {up_to}"),
+        ));
     }
     loop {
         let last = part.last;

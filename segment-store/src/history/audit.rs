@@ -107,10 +107,7 @@ impl ArchiveWriter {
         let known = if is_stored {
             Some(self.remember_list(segment, ours))
         } else {
-            tracing::warn!(
-                ?segment,
-                "the newest list is missing from the archive or damaged; rewriting it"
-            );
+            tracing::warn!(?segment, "the newest list is missing from the archive or damaged; rewriting it");
             self.publish(segment, Newest { number: ours.number + 1, ..ours }).await?
         };
         Ok(known.map(|known| Findings { known, lost, read }))

@@ -78,7 +78,8 @@ impl NodeLog {
 
     /// Reads `len` bytes at an address from the disk, unchecked.
     async fn read_disk(&self, at: LogAddress, len: usize) -> Result<Bytes, SegmentError> {
-        let file = self.hot.borrow().file(at.file()).ok_or_else(|| damaged(at, "the log file no longer exists"))?;
+        let file =
+            self.hot.borrow().file(at.file()).ok_or_else(|| damaged(at, "the log file no longer exists"))?;
         let start = align_down(u64::from(at.offset()));
         let head = (u64::from(at.offset()) - start) as usize;
         let buffer = AlignedBuf::for_overwrite(align_up(head + len));

@@ -155,7 +155,9 @@ pub(crate) fn decode(
     let (body, crc) = bytes.split_last_chunk::<4>().ok_or_else(|| damaged("it is too short".into()))?;
     let (stored, computed) = (u32::from_le_bytes(*crc), crc32c::crc32c(body));
     if stored != computed {
-        return Err(damaged(format!("checksum is {stored:#010x} but the computed checksum is {computed:#010x}")));
+        return Err(damaged(format!(
+            "checksum is {stored:#010x} but the computed checksum is {computed:#010x}"
+        )));
     }
     let head = match decode_body(body, store) {
         Err(DecodeError::UnknownTag { what: "checkpoint version", tag }) => {

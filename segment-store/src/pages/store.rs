@@ -284,7 +284,8 @@ pub(super) fn verify_image(
     base: PageBase,
 ) -> Result<PageBuf, SegmentError> {
     let buffer = read.map_err(|error| damaged_image(number, base, &error.to_string()))?;
-    let image = PageBuf::of(buffer).ok_or_else(|| damaged_image(number, base, "the data is not a page image"))?;
+    let image =
+        PageBuf::of(buffer).ok_or_else(|| damaged_image(number, base, "the data is not a page image"))?;
     check_image(&image, number, base)?;
     Ok(image)
 }

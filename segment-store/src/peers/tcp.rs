@@ -213,7 +213,9 @@ impl Peers for TcpPeers {
             let SegmentId { volume, pg } = segment;
             match self.meta.copy_gone(volume, pg, epoch, node).await {
                 Ok(()) => tracing::info!(?segment, "this node is eligible for the protection group again"),
-                Err(error) => tracing::debug!(?segment, %error, "cannot report the removed copy to the metadata service yet"),
+                Err(error) => {
+                    tracing::debug!(?segment, %error, "cannot report the removed copy to the metadata service yet")
+                }
             }
             self.refresh();
         })

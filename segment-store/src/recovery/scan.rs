@@ -84,7 +84,10 @@ impl LogScan {
             }
         }
         if self.over {
-            return Err(self.damaged(format!("the log ends here, but the later file {} also holds log", file_name(number))));
+            return Err(self.damaged(format!(
+                "the log ends here, but the later file {} also holds log",
+                file_name(number)
+            )));
         }
         self.end.first_sequences.insert(number, self.end.next.sequence);
         self.end.next = LogPosition { file: number, offset: FILE_HEADER as u64, ..self.end.next };

@@ -101,8 +101,9 @@ impl Driver {
                 return Err(format!("{id:?}: {error}"));
             }
         };
-        let image =
-            Page::copy_of(image.as_ref().try_into().map_err(|_| "the page image has the wrong size".to_owned())?);
+        let image = Page::copy_of(
+            image.as_ref().try_into().map_err(|_| "the page image has the wrong size".to_owned())?,
+        );
         if let Err(error) = page::verify(&image.0, page) {
             count("damaged");
             tracing::error!(

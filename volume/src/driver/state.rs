@@ -403,7 +403,9 @@ impl Core {
         self.acked_last = node;
         let group = segment.pg.0 as usize;
         let Some(known) = self.groups.get(group).filter(|g| g.segment == segment) else {
-            return Err(format!("received an acknowledgement for {segment:?}, which is not a segment of this volume"));
+            return Err(format!(
+                "received an acknowledgement for {segment:?}, which is not a segment of this volume"
+            ));
         };
         // The node may have left the group since the batch was sent.
         let Some(member) = known.member_on(node) else { return Ok(()) };

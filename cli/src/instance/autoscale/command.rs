@@ -32,7 +32,8 @@ impl FromStr for Command {
         let words = shlex::split(text)
             .ok_or("the command has an unmatched quotation mark, or ends with a backslash")?;
         let mut words = words.into_iter();
-        let program = words.next().filter(|program| !program.is_empty()).ok_or("the command names no program")?;
+        let program =
+            words.next().filter(|program| !program.is_empty()).ok_or("the command names no program")?;
         Ok(Command { program, arguments: words.collect() })
     }
 }

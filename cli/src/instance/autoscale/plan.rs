@@ -298,7 +298,8 @@ impl Plan {
         }
         self.above = None;
         if needed > max {
-            return self.tell("no more replicas are allowed", &format!("{demand}, above the target of {target} %"));
+            return self
+                .tell("no more replicas are allowed", &format!("{demand}, above the target of {target} %"));
         }
         self.told = "";
         if count == min || count > serving.len() || !demand.can_spare_one(target) {

@@ -112,7 +112,9 @@ impl Catalog {
     fn system_table(&self, def: &SystemTable, txn: &mut Transaction) -> SqlResult<Arc<TableInfo>> {
         let view = self.view(Some(txn));
         let table = view.table(def.oid).cloned();
-        table.ok_or_else(|| SqlError::corrupt(format!("system table {} is missing from the catalog", def.name)))
+        table.ok_or_else(|| {
+            SqlError::corrupt(format!("system table {} is missing from the catalog", def.name))
+        })
     }
 
     async fn add(&self, txn: &mut Transaction, rows: Vec<Row>) -> SqlResult<()> {

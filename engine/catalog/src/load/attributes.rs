@@ -67,7 +67,10 @@ impl<'l> Attributes<'l> {
             let column = loader.attempt(Definition::Column(*table, columns.len()), column);
             columns.push(column.unwrap_or_else(|| self.placeholder(*table, row)));
             if columns.len() as i64 != *number {
-                return Err(SqlError::corrupt(format!("the definition of table {table} is missing column {}", columns.len())));
+                return Err(SqlError::corrupt(format!(
+                    "the definition of table {table} is missing column {}",
+                    columns.len()
+                )));
             }
         }
         Ok(by_table)

@@ -141,7 +141,12 @@ pub(super) async fn load(
             Some(root) => loader.read(def, root, &snapshot).await?,
             // The volume predates this system table, which is created after loading.
             None if system_tables::added_after_first_format().iter().any(|added| added.oid == def.oid) => {}
-            None => return Err(SqlError::corrupt(format!("system table {} is missing from the catalog", def.name))),
+            None => {
+                return Err(SqlError::corrupt(format!(
+                    "system table {} is missing from the catalog",
+                    def.name
+                )));
+            }
         }
     }
     for def in system_tables::MULTI_DATABASE_TABLES {

@@ -330,7 +330,8 @@ impl Pass {
             let (mut sorted, mut last) = (self.sorter.finish().await?, Vec::new());
             while let Some((key, Row(args))) = sorted.next().await? {
                 yielding::yield_if_due_amortized().await;
-                let damaged = || SqlError::internal("could not find the group that an aggregate's arguments belong to");
+                let damaged =
+                    || SqlError::internal("could not find the group that an aggregate's arguments belong to");
                 let (group, rest) = key.split_first_chunk().ok_or_else(damaged)?;
                 let (n, _) = rest.split_first_chunk().ok_or_else(damaged)?;
                 let (group, n) = (u64::from_be_bytes(*group) as usize, u32::from_be_bytes(*n) as usize);

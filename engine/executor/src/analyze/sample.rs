@@ -43,7 +43,7 @@ async fn read_all(table: &TableInfo, snapshot: Snapshot) -> SqlResult<(Vec<(RowI
     let (mut scan, mut batch, mut chance) = (TableScan::new(snapshot), RowBatch::new(), Random::default());
     let mut kept: Vec<(RowId, Vec<u8>)> = Vec::new();
     let (mut places, mut held, mut seen) = (ROWS, 0, 0usize);
-    let mut below = |bound: usize| (chance.next() * bound as f64) as usize;
+    let mut below = |bound: usize| (chance.next_f64() * bound as f64) as usize;
     while scan.next_batch(&table.store, &mut batch).await? {
         for (id, bytes) in batch.iter() {
             seen += 1;
@@ -79,7 +79,7 @@ async fn look_up(table: &TableInfo, snapshot: Snapshot, ids: u64) -> SqlResult<(
         if n % every > 0 {
             continue;
         }
-        let id = RowId(1 + ((n as f64 + chance.next()) * stretch) as u64);
+        let id = RowId(1 + ((n as f64 + chance.next_f64()) * stretch) as u64);
         asked += 1;
         if table.store.get(&snapshot, id, &mut bytes).await? {
             found += 1;

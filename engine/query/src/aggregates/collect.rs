@@ -91,7 +91,8 @@ impl State for Joined {
         if cx.result.oid == oids::BYTEA {
             return Ok(Datum::Bytea(all.as_slice().into()));
         }
-        let text = std::str::from_utf8(all).map_err(|_| SqlError::internal("the concatenated strings are not valid UTF-8"))?;
+        let text = std::str::from_utf8(all)
+            .map_err(|_| SqlError::internal("the concatenated strings are not valid UTF-8"))?;
         Ok(Datum::text(text))
     }
 }

@@ -233,7 +233,11 @@ fn refuse_mutable(expr: &Expr, place: &str) -> SqlResult<()> {
 
 /// Builds the stored form of an index expression, and checks that it has the same meaning in every session.
 fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &Expr) -> SqlResult<IndexExpr> {
-    limits::check(bound.depth(), limits::INDEX_EXPRESSION_DEPTH_MAX, "index expression is nested too deeply")?;
+    limits::check(
+        bound.depth(),
+        limits::INDEX_EXPRESSION_DEPTH_MAX,
+        "index expression is nested too deeply",
+    )?;
     if bound.has_subplan() {
         return Err(SqlError::unsupported("an index on a function whose body is not a single expression")
             .hint("Write it as one SELECT, or with IF and RETURN alone; or index a generated column."));

@@ -213,8 +213,12 @@ impl Binder<'_> {
         child: Arc<TableInfo>,
         key: &Arc<ForeignKeyInfo>,
     ) -> SqlResult<Arc<ForeignKeyLink>> {
-        let missing =
-            || SqlError::corrupt(format!("foreign key \"{}\" references a missing table, index or column", key.name));
+        let missing = || {
+            SqlError::corrupt(format!(
+                "foreign key \"{}\" references a missing table, index or column",
+                key.name
+            ))
+        };
         let parent = self.view.table(key.parent).cloned().ok_or_else(missing)?;
         let index = parent.indexes.iter().find(|i| i.oid == key.index).cloned().ok_or_else(missing)?;
         let below = match self.view.partitions(&parent) {

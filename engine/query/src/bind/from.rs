@@ -176,7 +176,11 @@ impl Binder<'_> {
                 let rel = Rel::Table { table, alias, locking, with_id: true };
                 (rel, self.call("_chance_of_row", vec![place, seed])?)
             }
-            (Some(_), _) => return Err(SqlError::unsupported("TABLESAMPLE with REPEATABLE on anything but a plain table scan")),
+            (Some(_), _) => {
+                return Err(SqlError::unsupported(
+                    "TABLESAMPLE with REPEATABLE on anything but a plain table scan",
+                ));
+            }
             (None, rel) => (rel, self.call("random", Vec::new())?),
         };
         let hundred = TypedExpr::new(Expr::Const(Datum::Float8(100.0)), SqlType::FLOAT8);

@@ -112,7 +112,11 @@ impl Binder<'_> {
                     ExprKind::Row { fields, .. } if fields.len() == columns.len() => {
                         (&columns[..], fields.clone())
                     }
-                    _ => return Err(SqlError::unsupported("multiple-column SET without a matching list of values on a view with INSTEAD OF triggers")),
+                    _ => {
+                        return Err(SqlError::unsupported(
+                            "multiple-column SET without a matching list of values on a view with INSTEAD OF triggers",
+                        ));
+                    }
                 },
             };
             for (column, value) in columns.iter().zip(given) {

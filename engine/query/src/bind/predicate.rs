@@ -211,7 +211,7 @@ impl Binder<'_> {
         let other = TypedExpr { expr: Expr::Column(1), ty: element.plain(), ..array.clone() };
         let test = self.binary(symbol, one, other)?;
         let test = self.condition(test, "ANY/ALL")?;
-        let of = QuantifiedExpr { id: ListId::new(), all, left: left.expr, array: array.expr, test };
+        let of = QuantifiedExpr { id: ListId::generate(), all, left: left.expr, array: array.expr, test };
         Ok(condition(Expr::Quantified(Box::new(of))))
     }
 

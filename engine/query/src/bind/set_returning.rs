@@ -167,7 +167,8 @@ impl Binder<'_> {
             return Ok(None);
         }
         let shape = NameResolver::new(Some(&self.view), &[]).row_shape(call.result.oid);
-        let shape = shape.ok_or_else(|| SqlError::internal("could not find the fields of a composite type"))?;
+        let shape =
+            shape.ok_or_else(|| SqlError::internal("could not find the fields of a composite type"))?;
         Ok(Some((ColumnMapping::Fields(shape.fields.len()), shape)))
     }
 

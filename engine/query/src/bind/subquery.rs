@@ -117,7 +117,7 @@ impl Binder<'_> {
         let array = self.subquery_expr(elements, args);
         let test = Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(0), Expr::Column(1))));
         let any = Expr::Quantified(Box::new(Quantified {
-            id: ListId::new(),
+            id: ListId::generate(),
             all: false,
             left: needle,
             array,
@@ -156,7 +156,7 @@ impl Binder<'_> {
         let elements = Subquery { rel: bound.rel, kind: SubqueryKind::Elements, ty };
         let array = self.subquery_expr(elements, args);
         Ok(condition(Expr::Quantified(Box::new(Quantified {
-            id: ListId::new(),
+            id: ListId::generate(),
             all,
             left: left.expr,
             array,
@@ -200,7 +200,13 @@ impl Binder<'_> {
         );
         let array = Expr::SubPlan(Box::new(SubPlan { query, args }));
         let test = test.expr;
-        Ok(condition(Expr::Quantified(Box::new(Quantified { id: ListId::new(), all, left, array, test }))))
+        Ok(condition(Expr::Quantified(Box::new(Quantified {
+            id: ListId::generate(),
+            all,
+            left,
+            array,
+            test,
+        }))))
     }
 
     /// Binds one side of a row comparison, `(a, b)` or a subquery, and returns its fields.

@@ -155,7 +155,11 @@ impl Binder<'_> {
                 let columns = std::mem::take(&mut bound.returning.columns);
                 (BoundModifyingCte::Delete(bound), columns)
             }
-            _ => return Err(SqlError::unsupported("a statement other than SELECT, INSERT, UPDATE or DELETE in WITH")),
+            _ => {
+                return Err(SqlError::unsupported(
+                    "a statement other than SELECT, INSERT, UPDATE or DELETE in WITH",
+                ));
+            }
         };
         let rel = Rel::Values { rows: Vec::new(), width: columns.len() };
         Ok((BoundQuery { rel, columns }, change))

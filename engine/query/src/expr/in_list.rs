@@ -20,7 +20,8 @@ const SHORT: usize = 16;
 pub struct ListId(u64);
 
 impl ListId {
-    pub fn new() -> ListId {
+    /// Returns an ID that no other list has.
+    pub fn generate() -> ListId {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         ListId(NEXT.fetch_add(1, Ordering::Relaxed))
     }
@@ -35,7 +36,7 @@ pub struct InListItems {
 
 impl From<Vec<Expr>> for InListItems {
     fn from(items: Vec<Expr>) -> InListItems {
-        InListItems { id: ListId::new(), items }
+        InListItems { id: ListId::generate(), items }
     }
 }
 
@@ -49,7 +50,7 @@ impl Deref for InListItems {
 
 impl DerefMut for InListItems {
     fn deref_mut(&mut self) -> &mut Vec<Expr> {
-        self.id = ListId::new();
+        self.id = ListId::generate();
         &mut self.items
     }
 }

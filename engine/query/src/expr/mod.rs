@@ -303,7 +303,9 @@ impl Expr {
                     Err(SqlError::new(sextant_values::sqlstate::UNDEFINED_PARAMETER, message))
                 }
             },
-            Expr::Aggregate(_) => Err(SqlError::internal("an aggregate function was evaluated outside an aggregation node")),
+            Expr::Aggregate(_) => {
+                Err(SqlError::internal("an aggregate function was evaluated outside an aggregation node"))
+            }
             Expr::Outer(n) => cx.outer.get(*n).map(Cow::Borrowed).ok_or_else(missing_subquery_result),
             Expr::Subquery(n) => match cx.subqueries.get(*n) {
                 Some(SubqueryResult::Value(value)) => borrowed(value),

@@ -73,7 +73,8 @@ fn random_uuid() -> SqlResult<Datum> {
 /// Implements `timeofday`, which returns the current time as text.
 fn time_of_day(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let types = [SqlType::TIMESTAMPTZ, SqlType::TEXT];
-    let shown = super::find("to_char", &types).map_err(|_| SqlError::internal("could not find the built-in function to_char"))?;
+    let shown = super::find("to_char", &types)
+        .map_err(|_| SqlError::internal("could not find the built-in function to_char"))?;
     let args = [Datum::TimestampTz(now_micros()), Datum::text("Dy Mon DD HH24:MI:SS.US YYYY TZ")];
     shown.function.run.call(cx, (&types, SqlType::TEXT), &args)
 }

@@ -32,7 +32,8 @@ fn setting(cx: &EvalCx<'_>, name: &str, missing_ok: bool) -> SqlResult<Datum> {
     if let Some(path) = crate::session::changed_settings::routine_search_path(cx.ctx, name) {
         return Ok(Datum::text(path));
     }
-    let settings = cx.ctx.settings().ok_or_else(|| SqlError::internal("cannot access settings outside a session"))?;
+    let settings =
+        cx.ctx.settings().ok_or_else(|| SqlError::internal("cannot access settings outside a session"))?;
     match settings.show(name) {
         Ok(value) => Ok(Datum::text(value)),
         Err(_) if missing_ok => Ok(Datum::Null),

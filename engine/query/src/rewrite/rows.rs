@@ -111,7 +111,9 @@ impl<'a> RuleTargetStatement<'a> {
     fn inserted(&self, insert: &Insert, binder: &Binder<'_>) -> SqlResult<Vec<(usize, Expr)>> {
         let Some(source) = &insert.source else { return Ok(Vec::new()) };
         if insert.columns.iter().any(|column| !column.path.is_empty()) {
-            return Err(SqlError::unsupported("INSERT into a field or element of a column of a relation with rules"));
+            return Err(SqlError::unsupported(
+                "INSERT into a field or element of a column of a relation with rules",
+            ));
         }
         let places: Vec<usize> = match insert.columns.is_empty() {
             true => (0..self.columns.len()).filter(|n| !self.columns[*n].dropped).collect(),
@@ -129,7 +131,11 @@ impl<'a> RuleTargetStatement<'a> {
     }
 
     fn assigned(&self, assignments: &[Assignment]) -> SqlResult<Vec<(usize, Expr)>> {
-        let unsupported = || SqlError::unsupported("on a relation with rules, SET of a field or element, or multiple-column SET without a matching list of values,");
+        let unsupported = || {
+            SqlError::unsupported(
+                "on a relation with rules, SET of a field or element, or multiple-column SET without a matching list of values,",
+            )
+        };
         let mut set = Vec::new();
         for assignment in assignments {
             let (columns, values) = match assignment {

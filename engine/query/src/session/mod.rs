@@ -490,7 +490,7 @@ impl SessionContext {
 
     /// Returns the next value of `random()`.
     pub fn random(&self) -> f64 {
-        self.own.random.lock().next()
+        self.own.random.lock().next_f64()
     }
 
     /// Attaches the session's LISTEN and NOTIFY interface.

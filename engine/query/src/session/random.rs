@@ -24,7 +24,7 @@ impl Random {
     }
 
     /// Returns the next number, at least 0 and less than 1.
-    pub fn next(&mut self) -> f64 {
+    pub fn next_f64(&mut self) -> f64 {
         let [first, second] = self.0;
         let mixed = second ^ first;
         let value = first.wrapping_mul(5).rotate_left(7).wrapping_mul(9);

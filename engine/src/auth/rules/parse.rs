@@ -151,7 +151,9 @@ fn options<'a>(
             ("clientname", "CN") => {}
             ("map", _) => return Err("user name maps are not supported".to_owned()),
             ("clientname", other) => {
-                return Err(format!("clientname \"{other}\" is not supported; only the common name (CN) is checked"));
+                return Err(format!(
+                    "clientname \"{other}\" is not supported; only the common name (CN) is checked"
+                ));
             }
             _ => return Err(format!("unrecognized authentication option name: \"{name}\"")),
         }

@@ -69,7 +69,9 @@ impl Array {
             return Ok(Array::of(element, items));
         }
         if count != Some(items.len()) {
-            return Err(SqlError::internal("the number of array elements does not match the array's dimensions"));
+            return Err(SqlError::internal(
+                "the number of array elements does not match the array's dimensions",
+            ));
         }
         Ok(Array { element: SqlType::of(element.oid), dims, items })
     }

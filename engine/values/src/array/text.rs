@@ -241,7 +241,8 @@ impl Reader<'_> {
     }
 }
 
-const _: () = assert!(DIMENSIONS_MAX < 100, "array dimensions are parsed recursively, so the limit must be small");
+const _: () =
+    assert!(DIMENSIONS_MAX < 100, "array dimensions are parsed recursively, so the limit must be small");
 
 #[cfg(test)]
 mod tests {
