@@ -1,7 +1,8 @@
 //! Vectors of `numeric` values, held as integers with a common scale. The display scale of each value is stored separately,
 //! because 1.50 must not print as 1.5.
 
-use sextant_values::Numeric;
+use bytes::BytesMut;
+use sextant_values::{Datum, Numeric, SqlType, encode_binary};
 
 use super::vector::{numeric_of, place, zip};
 use super::{RowFallback, VectorResult};
@@ -78,8 +79,11 @@ pub(super) fn product(a: i128, b: i128) -> Option<i128> {
 impl Decimals {
     /// Creates a one-element vector. Returns `None` for NaN, infinity or a number with too many digits.
     pub(super) fn of(n: &Numeric) -> Option<Decimals> {
-        let (unscaled, scale) = n.small_parts().filter(|(_, scale)| (*scale as usize) < POWERS.len())?;
-        Some(Decimals { values: vec![unscaled.into()], scale, display_scale: vec![scale as u16] })
+        let mut bytes = BytesMut::new();
+        encode_binary(&Datum::numeric(n.clone()), SqlType::NUMERIC, &mut bytes);
+        let mut one = Decimals::default();
+        one.push(&bytes).ok()?;
+        Some(one)
     }
 
     /// Appends a numeric in its stored encoding.
@@ -252,9 +256,6 @@ fn divided(a: i128, b: i128) -> i128 {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-
-    use bytes::BytesMut;
-    use sextant_values::{Datum, SqlType, encode_binary};
 
     use super::*;
 
