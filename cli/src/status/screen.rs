@@ -256,7 +256,7 @@ mod tests {
         for part in [
             "  1    127.0.0.1:5451  SILENT for 90 s  (connection refused)",
             "engine engine-1 at 127.0.0.1:5440 (for 2 h): it does not renew its lease. No SQL until",
-            "metadata member 1 at 127.0.0.1:5451 (for 90 s): silent. Writes go on; should one more of the 3 members go",
+            "metadata member 1 at 127.0.0.1:5451 (for 90 s): silent. Writes go on; should one more of the 3 members fail",
         ] {
             assert!(screen.contains(part), "{part} in\n{screen}");
         }
