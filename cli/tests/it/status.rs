@@ -69,7 +69,7 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
     wait_until(Duration::from_secs(30), "the member is silent", || status(&cluster, &[]).contains(&silent));
     let screen = status(&cluster, &[]);
     assert!(screen.contains(&format!("metadata member {id} at {} (for", member.address)), "{screen}");
-    assert!(screen.contains("Writes go on; should one more of the 3 members go"), "{screen}");
+    assert!(screen.contains("Writes go on; should one more of the 3 members fail"), "{screen}");
     let node = cluster.role("segment").remove(0);
     kill(&node);
     let (code, screen) = status_and_code(&cluster, &[]);
