@@ -12,15 +12,16 @@ pub(super) const SCENARIO: Scenario = Scenario {
     profile: |profile| {
         profile.archive = true;
         profile.restores = true;
-        profile.pages_per_pg = 12;
+        // With few pages, the workload rewrites all of them by itself, which hides an early release of the origin.
+        profile.pages_per_pg = 60;
         profile.commit_gap = 10 * MS;
         profile.fault_time = 60 * SECOND;
     },
     steps: || {
         vec![
             Step::new(
-                "the writer dies; the next one goes on",
-                |w| w.acked_count() > 30,
+                "the writer dies once it has no origin, and the next one continues",
+                |w| w.acked_count() > 30 && !w.has_origin(),
                 |w| {
                     w.kill_writer();
                     w.remember_acked();

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sextant_redo::{Lsn, MembershipEpoch, PAGE_SIZE, PageId, PgId, SegmentId, VolumeEpoch, page};
+use sextant_redo::{Copying, Lsn, MembershipEpoch, PAGE_SIZE, PageId, PgId, SegmentId, VolumeEpoch, page};
 use sextant_segment_store::disk::Disk;
 
 use super::network::{Filter, MetaCut};
@@ -60,6 +60,11 @@ impl World {
     /// Returns the number of acknowledged commits.
     pub(crate) fn acked_count(&self) -> u64 {
         self.stats.acked
+    }
+
+    /// Whether the volume under test still depends on an origin.
+    pub(crate) fn has_origin(&self) -> bool {
+        self.meta.info().and_then(|info| info.origin).is_some_and(|origin| origin.copying != Copying::Done)
     }
 
     /// Returns the number of completed volume openings.

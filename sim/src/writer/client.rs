@@ -269,6 +269,8 @@ impl Client {
         left.remove(&page);
         let enough = if self.mutant == Some(Mutant::EndOriginEarly) { pages / 2 } else { 0 };
         if left.len() as u64 == enough {
+            // The mutant copies nothing more. Otherwise only a crash in the next few milliseconds would expose it.
+            left.clear();
             self.forget_origin();
         }
     }
