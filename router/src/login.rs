@@ -1,7 +1,7 @@
 //! Re-authenticates a moved session without its client, using the SCRAM-SHA-256 client key (RFC 5802) that the first engine
 //! provided.
 //!
-//! The router sends a public key in each startup packet, in the setting [`ASKS`]. An engine that authenticates a client by SCRAM,
+//! The router sends a public key in each startup packet, in the setting [`ROUTER_KEY_PARAMETER`]. An engine that authenticates a client by SCRAM,
 //! and trusts the router's address, replies with the client key encrypted to that public key (HPKE, RFC 9180). The next engine
 //! sees an ordinary login: it applies its authentication rules and rejects a role that was dropped, cannot log in or has a new
 //! password.

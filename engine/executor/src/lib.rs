@@ -1,7 +1,7 @@
 //! The executor, which runs a plan as a tree of nodes that pull batches of rows from their children. Expressions are evaluated
 //! synchronously; a node awaits only to read rows, to wait for a lock or to pull from a child.
 //!
-//! Invariant: every loop whose length depends on the data checks its time slice ([`turn`]), between rows too, and yields when the
+//! Invariant: every loop whose length depends on the data checks its time slice ([`sextant_tables::yielding`]), between rows too, and yields when the
 //! slice ends. Yielding lets other sessions use the thread, and is where timeouts and cancellations stop the statement.
 //!
 //! | module | purpose |

@@ -2,7 +2,7 @@
 //! binding is `tls-server-end-point` (RFC 5929). Errors match PostgreSQL's.
 //!
 //! Invariants: a wrong password, a missing password and an unknown user all fail in the same way, and only at the final response.
-//! A user without a verifier gets a mock verifier that matches no password ([`nobody`]).
+//! A user without a verifier gets a mock verifier that matches no password ([`mock_verifier`]).
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 

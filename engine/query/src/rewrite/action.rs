@@ -13,7 +13,7 @@ use super::rows::{
 use super::tree::{column, expr, item, select, target};
 use crate::bind::implied_column_name;
 
-/// Replaces a reference to `old` or `new` with the corresponding columns of [`ROWS`].
+/// Replaces a reference to `old` or `new` with the corresponding columns of [`RULE_ROWS_ALIAS`].
 fn substitute(rule: &RuleInfo, view: &CatalogSnapshot, node: Node<'_>) {
     let Node::Expr(expr) = node else { return };
     let (ExprKind::Column(names) | ExprKind::Star(names)) = &expr.kind else { return };
