@@ -82,15 +82,7 @@ impl FireTriggers for Triggers {
             }
             let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
             if event != TriggerEventSet::DELETE {
-                let changed = self.with_dropped_columns(given);
-                let assigned = || self.domains.iter().filter(|(n, _)| changed[*n] != row[*n]);
-                if assigned().next().is_some() {
-                    cx.compute(&mut |eval| {
-                        assigned().try_for_each(|(n, rules)| rules.check(&changed[*n], eval))
-                    })
-                    .await?;
-                }
-                row = changed;
+                row = self.with_dropped_columns(given);
             }
         }
         Ok(Some(row))

@@ -343,7 +343,8 @@ impl Binder<'_> {
         let ty = shape.fields[at].ty;
         let new = self.assign_at_path(TypedExpr::new(part(at), ty), rest, value, field, seen)?;
         let mut fields: Vec<Expr> = (0..shape.fields.len()).map(part).collect();
-        fields[at] = new;
+        let declared = self.composite_fields(base.ty).get(at).and_then(|field| field.declared.clone());
+        fields[at] = self.coerce_to_domain(TypedExpr::new(new, ty), declared.as_deref())?.expr;
         Ok(Expr::Row(shape, fields))
     }
 

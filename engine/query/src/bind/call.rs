@@ -170,7 +170,9 @@ impl Binder<'_> {
         let args = args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr));
         let args = args.collect::<SqlResult<_>>()?;
         let call = Expr::Call(Box::new(Call { function, args, types, result, expands_variadic: spread }));
-        Ok(TypedExpr::new(call, result).collated(collated))
+        let call = TypedExpr::new(call, result).collated(collated);
+        // These functions parse the fields of their result from JSON or hstore text.
+        if function.name.ends_with("populate_record") { self.check_input_fields(call) } else { Ok(call) }
     }
 
     /// Returns the error for a function call that could not be resolved.

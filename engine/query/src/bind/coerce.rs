@@ -20,7 +20,7 @@ impl Binder<'_> {
             let settled = self.resolve_unknown(typed, to, context == Context::Explicit);
             let settled = settled.map_err(|error| self.with_position(error, at))?;
             self.note_literal(at, &settled);
-            return Ok(settled);
+            return self.check_input_fields(settled);
         }
         if let Some(row) = self.to_ancestor_row(&typed, to) {
             return Ok(row);
@@ -35,7 +35,9 @@ impl Binder<'_> {
         }
         match cast::context(typed.ty, to) {
             Some(needed) if needed <= context => {
-                self.convert_with_enum(typed, to, context == Context::Explicit)
+                let is_converted = typed.ty.oid != to.oid;
+                let typed = self.convert_with_enum(typed, to, context == Context::Explicit)?;
+                if is_converted { self.check_input_fields(typed) } else { Ok(typed) }
             }
             _ => Err(SqlError::new(
                 sqlstate::CANNOT_COERCE,
@@ -92,11 +94,12 @@ impl Binder<'_> {
             return Err(refused(self).detail(format!("Input has too {which} columns.")));
         }
         let mut fields = Vec::with_capacity(values.len());
-        for ((value, from), wanted) in values.into_iter().zip(&given.fields).zip(&shape.fields) {
+        for ((value, from), wanted) in values.into_iter().zip(&given.fields).zip(self.composite_fields(to)) {
             // A literal is parsed as the field's type.
             let is_literal = matches!(value, Expr::Const(Datum::Text(_) | Datum::Null));
             let from = if is_literal { SqlType::UNKNOWN } else { from.ty };
-            fields.push(self.coerce(TypedExpr::new(value, from), wanted.ty, context)?.expr);
+            let value = self.coerce(TypedExpr::new(value, from), wanted.ty, context)?;
+            fields.push(self.coerce_to_domain(value, wanted.declared.as_deref())?.expr);
         }
         Ok(TypedExpr::new(Expr::Row(shape, fields), to))
     }

@@ -59,13 +59,11 @@ impl Binder<'_> {
         Ok(RowConstraints { partition: self.partition_constraint(table), ..self.rules_without_bound(table)? })
     }
 
-    /// Returns the columns whose type is a domain with constraints, each with these constraints.
-    pub(super) fn column_domains(&mut self, table: &TableInfo) -> SqlResult<Vec<(usize, Arc<DomainRules>)>> {
+    /// Returns the columns whose values must satisfy domain constraints, each with these constraints.
+    fn column_domains(&mut self, table: &TableInfo) -> SqlResult<Vec<(usize, Arc<DomainRules>)>> {
         let mut domains = Vec::new();
         for (n, column) in table.live_columns() {
-            let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
-            let of = declared.map(|declared| self.domain_rules(declared)).transpose()?;
-            domains.extend(of.flatten().map(|of| (n, of)));
+            domains.extend(self.input_rules(column.ty, column.declared.as_deref())?.map(|rules| (n, rules)));
         }
         Ok(domains)
     }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use sextant_catalog::{ColumnInfo, Definition, DomainInfo, TypeInfo, stored_expr};
 use sextant_parser::ast;
-use sextant_values::{Collation, SqlResult, SqlType};
+use sextant_values::types::ROW_OF;
+use sextant_values::{Collation, Datum, SqlResult, SqlType};
 
 use super::{Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::{DomainRules, Expr};
@@ -34,9 +35,7 @@ impl Binder<'_> {
             schema: info.schema.clone(),
             name: info.name.clone(),
             display_name: self.user_type_display_name(info),
-            not_null: false,
-            of_elements: false,
-            checks: Vec::new(),
+            ..DomainRules::default()
         };
         let mut next = Some(own);
         while let Some(domain) = next {
@@ -51,9 +50,69 @@ impl Binder<'_> {
                 checks.push((check.name.clone(), condition));
             }
             rules.checks.splice(0..0, checks);
-            next = domain.below.as_ref().and_then(|below| below.domain());
+            next = match domain.below.as_deref() {
+                Some(below) if below.is_element_of(domain.base) => {
+                    rules.elements = self.domain_rules(below)?.filter(|rules| !rules.is_empty());
+                    None
+                }
+                below => below.and_then(TypeInfo::domain),
+            };
         }
         Ok(Some(Arc::new(rules)))
+    }
+
+    /// Returns the constraints of a declared type that is a domain or an array of a domain, or `None` if there are none.
+    pub(super) fn declared_rules(
+        &mut self,
+        ty: SqlType,
+        declared: Option<&TypeInfo>,
+    ) -> SqlResult<Option<Arc<DomainRules>>> {
+        let Some(declared) = declared else { return Ok(None) };
+        // The fields of a composite type may hold an older definition of the domain.
+        let current = self.view.type_info(declared.oid).cloned();
+        let info = current.as_deref().unwrap_or(declared);
+        let rules = self.domain_rules(info)?.filter(|rules| !rules.is_empty());
+        Ok(if info.is_element_of(ty) { rules.map(array_rules) } else { rules })
+    }
+
+    /// Returns the constraints for a value that is built from text or from untyped parts. Unlike [`Binder::declared_rules`], they
+    /// include the domains in the fields of composite values.
+    pub fn input_rules(
+        &mut self,
+        ty: SqlType,
+        declared: Option<&TypeInfo>,
+    ) -> SqlResult<Option<Arc<DomainRules>>> {
+        let own = self.declared_rules(ty, declared)?;
+        let mut fields = Vec::new();
+        for (n, field) in self.composite_fields(ty.element().unwrap_or(ty)).iter().enumerate() {
+            let rules = self.nested(|binder| binder.input_rules(field.ty, field.declared.as_deref()))?;
+            fields.extend(rules.map(|rules| (n, rules)));
+        }
+        if fields.is_empty() {
+            return Ok(own);
+        }
+        let mut rules = own.as_deref().cloned().unwrap_or_default();
+        match ty.element() {
+            Some(_) => Arc::make_mut(rules.elements.get_or_insert_default()).fields = fields,
+            None => rules.fields = fields,
+        }
+        Ok(Some(Arc::new(rules)))
+    }
+
+    /// Returns the fields of a named composite type or row type. Other types have none.
+    pub(super) fn composite_fields(&self, ty: SqlType) -> Vec<ColumnInfo> {
+        let oid = ty.oid.checked_sub(ROW_OF).filter(|_| ty.is_composite());
+        let columns = oid.and_then(|oid| self.columns_of_rows(oid)).unwrap_or_default();
+        columns.iter().filter(|column| !column.dropped).cloned().collect()
+    }
+
+    /// Adds the checks for the domains in the fields of a value that has just been built from text or JSON.
+    pub(super) fn check_input_fields(&mut self, typed: TypedExpr) -> SqlResult<TypedExpr> {
+        if matches!(typed.expr, Expr::Const(Datum::Null)) {
+            return Ok(typed);
+        }
+        let rules = self.input_rules(typed.ty, None)?;
+        Ok(checked(typed, rules))
     }
 
     /// Binds a domain's CHECK condition over VALUE.
@@ -73,28 +132,16 @@ impl Binder<'_> {
         typed: TypedExpr,
         declared: Option<&TypeInfo>,
     ) -> SqlResult<TypedExpr> {
-        if let Some(info) = declared {
-            self.view.require(Definition::Type(info.oid))?;
-        }
-        if let Some(info) = declared.filter(|declared| declared.is_element_of(typed.ty)) {
-            let rules = self.domain_rules(info)?.filter(|rules| !rules.is_empty());
-            let Some(rules) = rules else { return Ok(typed) };
-            let rules = Arc::new(DomainRules { of_elements: true, ..(*rules).clone() });
-            return Ok(TypedExpr { expr: Expr::Domain(Box::new(typed.expr), rules), ..typed });
-        }
-        let Some(rules) = declared.map(|info| self.domain_rules(info)).transpose()?.flatten() else {
-            return Ok(typed);
-        };
+        let Some(info) = declared else { return Ok(typed) };
+        self.view.require(Definition::Type(info.oid))?;
+        let rules = self.declared_rules(typed.ty, declared)?;
         // A domain with a COLLATE clause passes that collation to its values.
-        let own = declared.and_then(|info| info.domain()).map(|domain| domain.base.collation);
+        let own = info.domain().filter(|_| !info.is_element_of(typed.ty)).map(|domain| domain.base.collation);
         let ty = match own.filter(|own| !own.is_default()) {
             Some(own) => typed.ty.with_collation(own),
             None => typed.ty,
         };
-        if rules.is_empty() {
-            return Ok(TypedExpr { ty, ..typed });
-        }
-        Ok(TypedExpr { expr: Expr::Domain(Box::new(typed.expr), rules), ty, ..typed })
+        Ok(checked(TypedExpr { ty, ..typed }, rules))
     }
 
     /// Validates the DEFAULT expression of a domain that is being defined.
@@ -102,4 +149,18 @@ impl Binder<'_> {
         let typed = self.expr(value, &Scope::default())?;
         self.assign(typed, &ColumnInfo::of_type(name, domain.base)).map(|_| ())
     }
+}
+
+/// Wraps an expression in a check of `rules`.
+fn checked(typed: TypedExpr, rules: Option<Arc<DomainRules>>) -> TypedExpr {
+    match rules {
+        Some(rules) => TypedExpr { expr: Expr::Domain(Box::new(typed.expr), rules), ..typed },
+        None => typed,
+    }
+}
+
+/// Returns the constraints of an array whose elements have the constraints `element`.
+fn array_rules(element: Arc<DomainRules>) -> Arc<DomainRules> {
+    let display_name = format!("{}[]", element.display_name);
+    Arc::new(DomainRules { display_name, elements: Some(element), ..DomainRules::default() })
 }

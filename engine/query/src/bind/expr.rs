@@ -165,7 +165,8 @@ impl Binder<'_> {
         }
         let ty = self.params[n - 1].unwrap_or(SqlType::UNKNOWN);
         let of = self.declared.get(n - 1).cloned().flatten();
-        self.coerce_to_domain(TypedExpr::new(Expr::Param(n - 1), ty), of.as_deref())
+        let param = self.check_input_fields(TypedExpr::new(Expr::Param(n - 1), ty))?;
+        self.coerce_to_domain(param, of.as_deref())
     }
 
     /// Binds a chain of AND or of OR conditions.

@@ -330,6 +330,10 @@ impl Binder<'_> {
                 }
             };
             let info = self.view.type_info(input.of.oid).cloned();
+            let typed = match info.as_ref().and_then(|info| info.domain()) {
+                Some(domain) => self.coerce(typed, domain.base, Context::Assignment)?,
+                None => typed,
+            };
             let typed = self.coerce_to_domain(typed, info.as_deref())?;
             of.push(typed.ty);
             exprs.push(typed.expr);
@@ -345,6 +349,8 @@ impl Binder<'_> {
         result: SqlType,
     ) -> SqlResult<Arc<Callee>> {
         self.view.require(Definition::Routine(routine.oid))?;
+        // A result that is declared as a domain has the domain's length or precision.
+        let result = SqlType { typmod: result.typmod.max(routine.result.ty.typmod), ..result };
         let shape = routine.columns().map(|shape| {
             let settled = |field: &RowField| RowField {
                 name: field.name.clone(),
@@ -643,9 +649,7 @@ impl Binder<'_> {
                 ResolvedType { ty: known.ty, user: known.declared.clone() }
             }
         };
-        let of = declared.user.filter(|user| !user.is_element_of(declared.ty));
-        let rules = of.map(|info| self.domain_rules(&info)).transpose()?.flatten();
-        Ok((declared.ty, rules.filter(|rules| !rules.is_empty())))
+        Ok((declared.ty, self.declared_rules(declared.ty, declared.user.as_deref())?))
     }
 
     /// Applies the COLLATE clause of a variable declaration to its type.

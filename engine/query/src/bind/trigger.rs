@@ -11,7 +11,7 @@ use sextant_values::types::ROW_OF;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, TypeCatalog, sqlstate};
 
 use super::{Binder, Scope, SystemTrigger};
-use crate::expr::{DomainRules, Expr};
+use crate::expr::Expr;
 
 /// The enabled triggers of a table or view.
 #[derive(Debug)]
@@ -25,8 +25,6 @@ pub struct Triggers {
     pub shape: Arc<RowShape>,
     /// The triggers in firing order: exclusion constraint checks first, then the others by name.
     pub all: Vec<BoundTrigger>,
-    /// The domain constraints of the columns, which a value assigned by a BEFORE trigger must satisfy.
-    pub domains: Vec<(usize, Arc<DomainRules>)>,
 }
 
 /// The action that a trigger performs.
@@ -178,7 +176,6 @@ impl Binder<'_> {
             live: table.live_columns().map(|(n, _)| n).collect(),
             shape: Arc::new(sextant_catalog::row_shape(table)),
             all: asking,
-            domains: self.column_domains(table)?,
         })))
     }
 
@@ -201,7 +198,6 @@ impl Binder<'_> {
             live: (0..of.columns.len()).collect(),
             shape,
             all,
-            domains: Vec::new(),
         })))
     }
 

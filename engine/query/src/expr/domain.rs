@@ -1,11 +1,13 @@
 //! Checks values against domain constraints.
 
+use std::sync::Arc;
+
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::{EvalCx, Expr};
 
-/// The constraints of a domain.
-#[derive(Debug, Clone)]
+/// The domain constraints that a value must satisfy: those of its own type, and those of its elements or fields.
+#[derive(Debug, Clone, Default)]
 pub struct DomainRules {
     pub oid: u32,
     pub schema: String,
@@ -13,28 +15,45 @@ pub struct DomainRules {
     /// The domain's name as printed in error messages.
     pub display_name: String,
     pub not_null: bool,
-    /// Whether the value is an array of the domain, so that each element is checked.
-    pub(crate) of_elements: bool,
     /// The CHECK constraints by name. Each is evaluated with the value as its only input column.
     pub checks: Vec<(String, Expr)>,
+    /// The constraints of each element, if the value is an array.
+    pub(crate) elements: Option<Arc<DomainRules>>,
+    /// The constraints of the fields by position, if the value is composite.
+    pub fields: Vec<(usize, Arc<DomainRules>)>,
 }
 
 impl DomainRules {
-    /// Whether the domain has no constraints.
+    /// Whether there is nothing to check.
     pub fn is_empty(&self) -> bool {
-        !self.not_null && self.checks.is_empty()
+        !self.not_null && self.checks.is_empty() && self.elements.is_none() && self.fields.is_empty()
+    }
+
+    /// Whether any CHECK condition, at any level of nesting, satisfies `predicate`.
+    pub(crate) fn has_check(&self, predicate: &dyn Fn(&Expr) -> bool) -> bool {
+        let mut nested = self.elements.iter().chain(self.fields.iter().map(|(_, rules)| rules));
+        self.checks.iter().any(|(_, check)| predicate(check))
+            || nested.any(|rules| rules.has_check(predicate))
     }
 
     /// Checks a value against the constraints, failing with 23502 (NOT NULL) or 23514 (CHECK). A CHECK that evaluates to NULL
     /// passes.
     pub fn check(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {
-        match value {
-            Datum::Array(array) if self.of_elements => {
-                array.items.iter().try_for_each(|item| self.check_one(item, cx))
+        match (value, &self.elements) {
+            (Datum::Array(array), Some(rules)) => {
+                array.items.iter().try_for_each(|item| rules.check(item, cx))?
             }
-            _ if self.of_elements => Ok(()),
-            value => self.check_one(value, cx),
+            (Datum::Record(record), _) => self.check_fields(&record.values, cx)?,
+            _ => {}
         }
+        self.check_one(value, cx)
+    }
+
+    /// Checks the fields of a composite value.
+    pub fn check_fields(&self, values: &[Datum], cx: &EvalCx<'_>) -> SqlResult<()> {
+        self.fields
+            .iter()
+            .try_for_each(|(n, rules)| values.get(*n).map_or(Ok(()), |value| rules.check(value, cx)))
     }
 
     fn check_one(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {

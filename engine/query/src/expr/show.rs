@@ -72,6 +72,7 @@ impl Expr {
                 let to = cast.enum_type.as_ref().map_or_else(|| cast.to.spelled(), |of| of.name().to_owned());
                 format!("({})::{to}", cast.expr.show(names))
             }
+            Expr::Domain(a, rules) if rules.display_name.is_empty() => a.show(names),
             Expr::Domain(a, rules) => format!("({})::{}", a.show(names), rules.display_name),
             Expr::Call(call) => match (call.function.name, &call.args[..]) {
                 ("array", items) => format!("ARRAY[{}]", list(items, ", ")),

@@ -212,7 +212,7 @@ impl Expr {
         self.any(&mut |part| match part {
             Expr::Routine(call) => call.callee.waits && call.volatility() == Volatility::Volatile,
             Expr::SubPlan(plan) => plan.query.is_volatile,
-            Expr::Domain(_, rules) => rules.checks.iter().any(|(_, check)| check.sees_earlier_rows()),
+            Expr::Domain(_, rules) => rules.has_check(&Expr::sees_earlier_rows),
             _ => false,
         })
     }

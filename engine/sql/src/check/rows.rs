@@ -142,7 +142,7 @@ impl CheckedTable {
             Some(_) => format!("REFRESH MATERIALIZED VIEW {name};"),
             None if self.view.referring(self.table.oid).is_empty() => delete,
             // Disable ON DELETE actions, which would also affect rows that reference another row with the same key.
-            None => format!("BEGIN; SET LOCAL session_replication_role = replica; {delete} COMMIT;"),
+            None => without_triggers(&delete),
         };
         self.finding(kind, id, problem, repair)
     }
@@ -243,6 +243,16 @@ impl CheckedTable {
                 format!("{problem}, which already has a row with the same key in index {}", quoted(index)),
             )));
         }
+        let rules = Binder::new(cx.db, cx.ctx, self.view.clone(), &[])?.row_constraints(target);
+        if let Ok(rules) = rules
+            && let Err(error) = violation(rules.ask(target, &values, cx).await)?
+        {
+            return Ok(Some(self.bad_row(
+                KIND,
+                row.id,
+                format!("{problem}, which rejects it: {}", error.message),
+            )));
+        }
         // An UPDATE through the root moves the row without the ON DELETE actions that a DELETE would run.
         let mut settable =
             root.table.live_columns().filter(|(_, column)| !column.generated && column.identity != Some('a'));
@@ -253,8 +263,16 @@ impl CheckedTable {
         let (root, own, ctid) = (root.table.qualified_name(), self.table.oid, ctid(row.id));
         let repair =
             format!("UPDATE {root} SET {column} = {column} WHERE tableoid = {own} AND ctid = '{ctid}';");
+        // Triggers must not suppress or alter a row that is only being moved.
+        let has_triggers = [own, target.oid].iter().any(|oid| !self.view.triggers_on(*oid).is_empty());
+        let repair = if has_triggers { without_triggers(&repair) } else { repair };
         Ok(Some(self.finding(KIND, row.id, problem, repair)))
     }
+}
+
+/// Wraps a statement in a transaction in which neither triggers nor foreign key actions run.
+fn without_triggers(statement: &str) -> String {
+    format!("BEGIN; SET LOCAL session_replication_role = replica; {statement} COMMIT;")
 }
 
 fn shown(value: &Datum, column: &ColumnInfo) -> String {

@@ -84,7 +84,7 @@ impl Runner<'_> {
     }
 
     /// Returns the cached plan of a code fragment, if it is still valid.
-    fn cached_plan(&mut self, id: u32) -> Option<Arc<CachedFragment>> {
+    pub(super) fn cached_plan(&mut self, id: u32) -> Option<Arc<CachedFragment>> {
         // Transition tables are embedded in the plan, so such plans are not cached.
         let has_tables = !self.frame.tables.is_empty();
         let planned = if has_tables { None } else { Plans::of(&self.ctx).get((self.code.number, id)) }?;
@@ -282,6 +282,9 @@ impl Runner<'_> {
                     return Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message));
                 };
                 let value = coerce_value(value, from, shape.fields[n].ty, &self.ctx)?;
+                if let Some((_, rules)) = self.field_rules(shape.ty)?.iter().find(|(field, _)| *field == n) {
+                    self.check_value(rules, &value).await?;
+                }
                 let slot = &mut self.frame.slots[place];
                 slot.check(&Datum::Bool(true))?;
                 let mut values = match &slot.value {
@@ -342,6 +345,10 @@ impl Runner<'_> {
                 None => Datum::Null,
             });
         }
+        if from.ty.oid != to.ty.oid {
+            let rules = self.field_rules(to.ty)?;
+            self.check_fields(&rules, &row).await?;
+        }
         self.set(place, Datum::record(to.clone(), row)).await
     }
 
@@ -350,10 +357,7 @@ impl Runner<'_> {
         let slot: &Slot = &self.frame.slots[place];
         slot.check(&value)?;
         if let SlotType::Value(_, Some(rules)) = &slot.holds {
-            let rules = rules.clone();
-            let snapshot = self.txn.snapshot();
-            let mut cx = plain_cx(self.db, &self.ctx, self.txn, &snapshot);
-            cx.compute(&mut |eval| rules.check(&value, eval)).await?;
+            self.check_value(&rules.clone(), &value).await?;
         }
         self.frame.slots[place].value = value;
         Ok(())

@@ -17,6 +17,7 @@
 //! | `plans` | the per-session plan cache |
 //! | `frame` | variables and scopes |
 //! | `evaluate`, `parts` | expressions, and assignment to variables and their elements |
+//! | `domains` | domain constraints of parameters, row variables and results |
 //! | `block`, `statement`, `loops` | PL/pgSQL blocks and control flow |
 //! | `queries`, `cursor` | SQL statements and cursors in PL/pgSQL |
 //! | `procedure` | the OUT parameters of CALL |
@@ -28,6 +29,7 @@ mod block;
 mod check;
 mod conditions;
 mod cursor;
+mod domains;
 mod evaluate;
 mod frame;
 mod loops;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{NameResolver, ObjectAddress, RoutineInfo, RowBatch, signature};
+use sextant_catalog::{DeclaredType, NameResolver, ObjectAddress, RoutineInfo, RowBatch, signature};
 use sextant_executor::modify::bulk_insert;
 use sextant_executor::{Cx, ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::plpgsql::Conflict;
@@ -37,6 +37,8 @@ pub(super) struct ResultSpec {
     /// The slot indexes of the OUT parameters, which form the result.
     pub(super) outputs: Vec<usize>,
     pub(super) is_trigger: bool,
+    /// The declared type of each OUT parameter, or else of the single result.
+    pub(super) declared: Vec<DeclaredType>,
 }
 
 /// The state of one running routine call.
@@ -75,6 +77,22 @@ impl ResultSpec {
             gives_rows: callee.routine.gives_rows,
             outputs: Vec::new(),
             is_trigger: false,
+            declared: match callee.shape {
+                Some(_) => callee.routine.outputs().map(|output| output.of).collect(),
+                None => vec![callee.routine.result],
+            },
+        }
+    }
+
+    /// Returns the expected result of a DO block or a trigger function.
+    pub(super) fn untyped(ty: SqlType, is_trigger: bool) -> ResultSpec {
+        ResultSpec {
+            ty,
+            columns: None,
+            gives_rows: false,
+            outputs: Vec::new(),
+            is_trigger,
+            declared: Vec::new(),
         }
     }
 
@@ -120,8 +138,10 @@ pub(super) async fn run(
             Kind::Sql(statements) => Box::pin(runner.run_statements(statements, callee, args)).await,
             Kind::Block(function) => {
                 runner.frame.conflict = function.conflict;
-                runner.enter(callee, args);
-                Box::pin(runner.run_function(function)).await
+                match runner.enter(callee, args) {
+                    Ok(()) => Box::pin(runner.run_function(function)).await,
+                    Err(error) => Err(error),
+                }
             }
         };
         match result {
@@ -141,13 +161,7 @@ pub(super) async fn run_block(
     txn: &mut Transaction,
     code: &Arc<ParsedBody>,
 ) -> SqlResult<()> {
-    let wanted = ResultSpec {
-        ty: SqlType::VOID,
-        columns: None,
-        gives_rows: false,
-        outputs: Vec::new(),
-        is_trigger: false,
-    };
+    let wanted = ResultSpec::untyped(SqlType::VOID, false);
     let mut runner = Runner::new(db, ctx.in_nested_call()?, txn, code.clone(), wanted);
     runner.name = "inline_code_block".to_owned();
     let Kind::Block(function) = &code.kind else { return Err(SqlError::internal("DO without a block")) };
@@ -185,7 +199,7 @@ impl<'a> Runner<'a> {
     }
 
     /// Declares the parameters as variables, initialized with the arguments.
-    fn enter(&mut self, callee: &Callee, args: Vec<Datum>) {
+    fn enter(&mut self, callee: &Callee, args: Vec<Datum>) -> SqlResult<()> {
         let routine = &callee.routine;
         self.frame.open(Some(&routine.name));
         let mut given = args.into_iter().zip(&callee.types);
@@ -199,7 +213,10 @@ impl<'a> Runner<'a> {
                     (Datum::Null, column.map(|column| column.ty).or(alone).unwrap_or(parameter.of.ty))
                 }
             };
-            let holds = self.slot_type_for(ty);
+            let holds = match self.slot_type_for(ty) {
+                SlotType::Value(ty, _) => SlotType::Value(ty, self.type_rules(parameter.of)?),
+                row => row,
+            };
             let name = parameter.name.clone().unwrap_or_else(|| format!("${}", n + 1));
             let place = self.frame.declare(Slot::new(&name, holds, value));
             if parameter.name.is_some() {
@@ -211,6 +228,7 @@ impl<'a> Runner<'a> {
             }
         }
         self.declare_found();
+        Ok(())
     }
 
     pub(super) fn declare_found(&mut self) {

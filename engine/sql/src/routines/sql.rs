@@ -8,6 +8,7 @@ use sextant_query::expr::Callee;
 use sextant_query::{Column, ParsedStatement, StatementKind};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
+use super::domains::FieldRules;
 use super::evaluate::coerce_value;
 use super::frame::Slot;
 use super::plans::FragmentPlan;
@@ -79,17 +80,25 @@ impl Runner<'_> {
         let mut execution = self.execution(prepared, params)?;
         let gives = is_last && self.result_spec.ty.oid != oids::VOID;
         let from = shape_of(&prepared.columns);
+        let rules = if gives { self.query_result_rules(&prepared.columns)? } else { Vec::new() };
         while let Some(batch) = execution.next_batch(self.txn).await? {
             if !gives {
                 continue;
             }
             if self.result_spec.gives_rows {
-                let rows = self.as_result(batch, &from)?;
+                let rows = self.result_rows(batch, &from, &rules).await?;
                 self.append_result_rows(rows).await?;
                 continue;
             }
             let first = batch.into_rows().next().unwrap_or_default();
-            self.value = self.one_result(first, &from)?;
+            let value = self.one_result(first, &from)?;
+            match &value {
+                Datum::Record(record) if self.result_spec.columns.is_some() => {
+                    self.check_fields(&rules, &record.values).await?
+                }
+                value => self.check_fields(&rules, std::slice::from_ref(value)).await?,
+            }
+            self.value = value;
             // The first row is the result, so the rest of a query is not evaluated.
             if matches!(prepared.kind, StatementKind::Query) {
                 break;
@@ -99,17 +108,24 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Converts rows of the last statement to the function's result type.
-    fn as_result(&self, batch: RowBatch, from: &Arc<RowShape>) -> SqlResult<RowBatch> {
+    /// Converts the rows of a query to the function's result type, and checks them against `rules`.
+    pub(super) async fn result_rows(
+        &mut self,
+        batch: RowBatch,
+        from: &Arc<RowShape>,
+        rules: &FieldRules,
+    ) -> SqlResult<RowBatch> {
         let mut rows = RowBatch::new(self.result_spec.width());
         for row in batch.into_rows() {
-            rows.push(self.coerce_result_row(row, from)?);
+            let row = self.coerce_result_row(row, from)?;
+            self.check_fields(rules, &row).await?;
+            rows.push(row);
         }
         Ok(rows)
     }
 
     /// Converts one row to the function's result type.
-    pub(super) fn coerce_result_row(&self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Vec<Datum>> {
+    fn coerce_result_row(&self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Vec<Datum>> {
         let Some(to) = &self.result_spec.columns else {
             let ty = from.fields.first().map_or(self.result_spec.ty, |field| field.ty);
             let value = row.into_iter().next().unwrap_or_default();

@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::RowBatch;
 use sextant_parser::plpgsql::{Fragment, Statement, StatementKind as K};
 use sextant_query::parse::parse;
 use sextant_tables::yielding;
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{Datum, Record, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 use sextant_volume::BoxFuture;
 
 use super::plans::FragmentPlan;
@@ -177,13 +176,17 @@ impl Runner<'_> {
             return Ok(());
         }
         self.value = match (&self.result_spec.columns, ty.is_row() || self.result_spec.is_trigger) {
-            (_, false) => self.value_as(value, ty).await?,
+            (_, false) => {
+                let value = self.value_as(value, ty).await?;
+                self.check_result_row(std::slice::from_ref(&value)).await?;
+                value
+            }
             (columns, true) => {
                 let columns = columns.clone();
                 let (value, _) = self.value(value).await?;
                 match (value, columns) {
                     (Datum::Record(record), Some(shape)) if !Arc::ptr_eq(&record.shape, &shape) => {
-                        let row = self.as_row(&record.shape, &record.values, &shape)?;
+                        let row = self.result_row(&record, &shape).await?;
                         Datum::record(shape, row)
                     }
                     (value @ (Datum::Record(_) | Datum::Null), _) => value,
@@ -196,6 +199,15 @@ impl Runner<'_> {
             }
         };
         Ok(())
+    }
+
+    /// Converts a returned row to the result type.
+    async fn result_row(&mut self, record: &Record, to: &RowShape) -> SqlResult<Vec<Datum>> {
+        let row = self.as_row(&record.shape, &record.values, to)?;
+        if !(to.ty.is_composite() && record.shape.ty.oid == to.ty.oid) {
+            self.check_result_row(&row).await?;
+        }
+        Ok(row)
     }
 
     fn must_give_rows(&self, what: &str) -> SqlResult<()> {
@@ -214,9 +226,13 @@ impl Runner<'_> {
         };
         let columns = self.result_spec.columns.clone();
         let row = match columns {
-            None => vec![self.value_as(value, self.result_spec.ty).await?],
+            None => {
+                let row = vec![self.value_as(value, self.result_spec.ty).await?];
+                self.check_result_row(&row).await?;
+                row
+            }
             Some(shape) => match self.value(value).await?.0 {
-                Datum::Record(record) => self.as_row(&record.shape, &record.values, &shape)?,
+                Datum::Record(record) => self.result_row(&record, &shape).await?,
                 Datum::Null => vec![Datum::Null; shape.fields.len()],
                 _ => {
                     let message = "cannot return non-composite value from function returning composite type";
@@ -260,14 +276,12 @@ impl Runner<'_> {
     ) -> SqlResult<()> {
         let from = shape_of(&prepared.columns);
         self.check_columns(&from)?;
+        let rules = self.query_result_rules(&prepared.columns)?;
         let mut execution = self.execution(prepared, params)?;
         let mut count = 0_u64;
         while let Some(batch) = execution.next_batch(self.txn).await? {
             count += batch.len() as u64;
-            let mut rows = RowBatch::new(self.result_spec.width());
-            for row in batch.into_rows() {
-                rows.push(self.coerce_result_row(row, &from)?);
-            }
+            let rows = self.result_rows(batch, &from, &rules).await?;
             self.append_result_rows(rows).await?;
         }
         execution.forward_notices();
@@ -277,7 +291,7 @@ impl Runner<'_> {
     }
 
     /// Checks that the columns of RETURN QUERY match the function's result type.
-    fn check_columns(&self, from: &sextant_values::RowShape) -> SqlResult<()> {
+    fn check_columns(&self, from: &RowShape) -> SqlResult<()> {
         let wanted: Vec<SqlType> = match &self.result_spec.columns {
             Some(shape) => shape.fields.iter().map(|field| field.ty).collect(),
             None => vec![self.result_spec.ty],

@@ -24,13 +24,7 @@ pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut Cx<'_>) -> SqlResult<Op
     let mut ctx = cx.ctx.in_trigger()?;
     let before = apply_role_and_settings(&mut ctx, fired.routine, cx)?;
     let suspended = cx.txn.suspend();
-    let wanted = ResultSpec {
-        ty: SqlType::TRIGGER,
-        columns: None,
-        gives_rows: false,
-        outputs: Vec::new(),
-        is_trigger: true,
-    };
+    let wanted = ResultSpec::untyped(SqlType::TRIGGER, true);
     let result = {
         let mut runner = Runner::new(cx.db, ctx, cx.txn, code.clone(), wanted);
         runner.name = signature(&cx.ctx.names(), fired.routine);
@@ -42,7 +36,7 @@ pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut Cx<'_>) -> SqlResult<Op
         match Box::pin(runner.run_function(function)).await {
             Ok(()) => {
                 let value = std::mem::take(&mut runner.value);
-                runner.given_row(value, &fired)
+                runner.given_row(value, &fired).await
             }
             Err(error) => Err(error),
         }
@@ -69,13 +63,7 @@ async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mu
     let mut ctx = cx.ctx.in_event(event.clone())?;
     let before = apply_role_and_settings(&mut ctx, routine, cx)?;
     let suspended = cx.txn.suspend();
-    let wanted = ResultSpec {
-        ty: SqlType::VOID,
-        columns: None,
-        gives_rows: false,
-        outputs: Vec::new(),
-        is_trigger: true,
-    };
+    let wanted = ResultSpec::untyped(SqlType::VOID, true);
     let result = {
         let mut runner = Runner::new(cx.db, ctx, cx.txn, code.clone(), wanted);
         runner.name = signature(&cx.ctx.names(), routine);
@@ -139,7 +127,7 @@ impl Runner<'_> {
     }
 
     /// Converts the returned value to a row of the trigger's relation.
-    fn given_row(&self, value: Datum, fired: &TriggerCall<'_>) -> SqlResult<Option<Vec<Datum>>> {
+    async fn given_row(&mut self, value: Datum, fired: &TriggerCall<'_>) -> SqlResult<Option<Vec<Datum>>> {
         // The return value of statement-level and AFTER triggers is ignored.
         if !fired.trigger.each_row || fired.trigger.time == TriggerFiringTime::After {
             return Ok(None);
@@ -149,7 +137,14 @@ impl Runner<'_> {
             Datum::Record(record) if Arc::ptr_eq(&record.shape, fired.shape) => {
                 Ok(Some(record.values.clone()))
             }
-            Datum::Record(record) => self.as_row(&record.shape, &record.values, fired.shape).map(Some),
+            Datum::Record(record) => {
+                let row = self.as_row(&record.shape, &record.values, fired.shape)?;
+                if record.shape.ty.oid != fired.shape.ty.oid {
+                    let rules = self.field_rules(fired.shape.ty)?;
+                    self.check_fields(&rules, &row).await?;
+                }
+                Ok(Some(row))
+            }
             _ => {
                 let message = "cannot return non-composite value from function returning composite type";
                 Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message))

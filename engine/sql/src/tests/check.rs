@@ -106,6 +106,23 @@ async fn a_misplaced_row_is_moved_without_losing_the_rows_that_refer_to_it() {
 }
 
 #[tokio::test]
+async fn the_repair_of_a_misplaced_row_works_beside_triggers_and_the_checks_of_its_partition() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (id int) partition by range (id)",
+        "create table low partition of t for values from (0) to (10)",
+        "create table high partition of t (check (id <> 13)) for values from (10) to (20)",
+        "create trigger quiet before update on t for each row execute function suppress_redundant_updates_trigger()",
+    ])
+    .await;
+    for id in ["12", "13"] {
+        c.smuggle("low", id, true).await;
+        c.repair("sextant_check_rows('low', 0, 100)", &["wrong_partition"]).await;
+    }
+    c.check(&[("select tableoid::regclass, id from t", "high|12")]).await;
+}
+
+#[tokio::test]
 async fn rows_are_checked_in_batches_by_superusers_and_not_against_unvalidated_constraints() {
     let mut c = fresh().await;
     c.run(&[

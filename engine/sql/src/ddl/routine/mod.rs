@@ -181,14 +181,17 @@ impl Ddl<'_> {
             let of = sextant_parser::plpgsql::DataType::Of(name.name.parts.clone());
             let mut binder = binder;
             let (ty, rules) = binder.variable_type(&of)?;
-            return Ok(DeclaredType { ty, oid: rules.map_or(ty.oid, |rules| rules.oid) });
+            let domain = rules.map(|rules| rules.oid).filter(|oid| *oid != 0);
+            return Ok(DeclaredType { ty, oid: domain.unwrap_or(ty.oid) });
         }
         let plain = TypeName { set_of: false, ..name.clone() };
         let declared = binder.type_or_row(&plain)?;
         self.check_type_usage(declared.user.as_ref())?;
         let user = declared.user.filter(|user| !user.is_element_of(declared.ty));
-        let oid = user.map_or(declared.ty.oid, |user| user.oid);
-        Ok(DeclaredType { ty: SqlType { typmod: -1, ..declared.ty }, oid })
+        Ok(match user {
+            Some(user) => DeclaredType { ty: user.value_type(), oid: user.oid },
+            None => DeclaredType { ty: SqlType { typmod: -1, ..declared.ty }, oid: declared.ty.oid },
+        })
     }
 
     pub(super) fn routine_parameters(&mut self, given: &[FunctionParameter]) -> SqlResult<Vec<Parameter>> {

@@ -32,11 +32,9 @@ impl Ddl<'_> {
         // Every rewritten row stores all columns, so no missing values are needed.
         changed.columns.iter_mut().for_each(|column| column.missing = Datum::Null);
         changed.layout = TableInfo::layout_of(&changed.columns);
-        let mut rules = self.binder()?.row_constraints(&changed)?;
         // Existing rows need not satisfy a NOT VALID constraint.
-        rules
-            .checks
-            .retain(|check| changed.checks.iter().any(|stored| stored.name == check.name && stored.valid));
+        let checks = changed.checks.iter().filter(|check| check.valid).cloned().collect();
+        let rules = self.binder()?.row_constraints(&TableInfo { checks, ..changed.clone() })?;
         let changed = self.db.catalog.empty_copy(self.txn, table, changed).await?;
         let mut scan = TableScan::new(self.txn.newest());
         let mut batch = RowBatch::new();
