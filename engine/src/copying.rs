@@ -33,7 +33,7 @@ pub(crate) async fn copy_origin(pool: Arc<BufferPool>, copies: &AtomicBool) {
         }
         tracing::info!(
             seconds = began.elapsed().as_secs(),
-            "the volume has all pages itself now, and needs no archive"
+            "all pages are copied; the volume no longer depends on the archive"
         );
         copies.store(false, Relaxed);
     }

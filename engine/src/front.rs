@@ -351,7 +351,7 @@ pub(crate) async fn serve_with_pool(
         probe
             .authenticator
             .trail()
-            .changed_role("ALTER ROLE", "the first superuser's first password, from the configuration");
+            .changed_role("ALTER ROLE", "initial superuser password, from the configuration");
     }
     let source = ReplicationSource::new(&*store, &database.txns, &config.meta);
     if let Some(source) = &source {

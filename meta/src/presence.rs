@@ -93,7 +93,7 @@ impl Presence {
         if let Some((_, addr)) = process.filter(|(_, addr)| *addr != record.addr) {
             return Err(MetaError::refused(format!(
                 "storage node {node} is served at {} now: another process with this data folder took over while this one, at \
-                 {addr}, was silent. This one must stop; its copies are brought up to date there",
+                 {addr}, was silent. This one must stop; its copies are brought up to date by the other process",
                 record.addr
             )));
         }

@@ -89,7 +89,7 @@ async fn serve(
     let served = http::serve_with(member.config.http, move || health_of(&health), console).await;
     served.map_err(MetaError::fatal)?;
     offer_settings(&member);
-    tracing::info!(id = member.config.id, listen = %member.config.listen, "metadata member starts");
+    tracing::info!(id = member.config.id, listen = %member.config.listen, "metadata member is starting");
 
     let result = tokio::select! {
         () = stop => Ok(()),
@@ -195,8 +195,8 @@ fn offer_settings(member: &Arc<Member>) {
     let member = Arc::downgrade(member);
     live::offer("replace_after_s", move |text| {
         let wanted =
-            text.parse::<u64>().map_err(|_| format!("replace_after_s is a number, not \"{text}\""))?;
-        let member = member.upgrade().ok_or("this member has ended")?;
+            text.parse::<u64>().map_err(|_| format!("replace_after_s must be a number, not \"{text}\""))?;
+        let member = member.upgrade().ok_or("this member has stopped")?;
         let config = MetaConfig { replace_after_s: wanted, ..member.config.clone() };
         config.check().map_err(|error| error.to_string())?;
         member.replace_after_s.store(wanted, Ordering::Relaxed);

@@ -171,7 +171,7 @@ pub(crate) async fn set(
         Ok(_) => {
             return json(
                 StatusCode::UNSUPPORTED_MEDIA_TYPE,
-                &json!({ "error": "this takes application/json" }),
+                &json!({ "error": "this endpoint requires Content-Type application/json" }),
             );
         }
         Err(error) => return json(StatusCode::BAD_REQUEST, &json!({ "error": error.to_string() })),

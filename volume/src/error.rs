@@ -26,7 +26,7 @@ pub enum VolumeError {
     },
     /// The volume exists with other segment kinds than were requested. Nothing was changed.
     #[error(
-        "volume \"{volume}\" was made with segments \"{made}\", not \"{wanted}\"; this cannot be changed after a volume is created. \
+        "volume \"{volume}\" was created with segments \"{made}\", not \"{wanted}\"; this cannot be changed after a volume is created. \
          Omit the option, or create a volume with another name"
     )]
     OtherSegments {

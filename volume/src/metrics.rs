@@ -100,7 +100,7 @@ pub(crate) static METRICS: LazyLock<Metrics> = LazyLock::new(|| {
         .expect("the name is registered once"),
         live_copies: by_group(
             "sextant_volume_group_live_copies",
-            "Copies that take log, by protection group",
+            "Copies that accept log writes, by protection group",
         ),
         writable: by_group(
             "sextant_volume_group_writable",
@@ -114,7 +114,7 @@ pub(crate) static METRICS: LazyLock<Metrics> = LazyLock::new(|| {
         .expect("the name is registered once"),
         page_reads: register_int_counter_vec!(
             "sextant_volume_page_reads_total",
-            "Page reads asked of storage, by node and result",
+            "Page reads requested from storage, by node and result",
             &["node", "result"]
         )
         .expect("the name is registered once"),

@@ -116,7 +116,7 @@ impl Outages {
                 if let Some(Outage { since, logged: true }) = self.nodes.remove(&node.node) {
                     let lasted = now.saturating_sub(since).as_secs();
                     lines.push(OutageMessage::Info(format!(
-                        "{} takes log again after {lasted} s",
+                        "{} accepts log writes again after {lasted} s",
                         name(node)
                     )));
                 }
@@ -127,13 +127,13 @@ impl Outages {
                 && !std::mem::replace(&mut outage.logged, true)
             {
                 let writes = match blocked {
-                    0 => "writes go on with the other copies".to_owned(),
+                    0 => "writes continue with the other copies".to_owned(),
                     _ => format!(
                         "commits to {blocked} of {missing} protection groups on that node are blocked"
                     ),
                 };
                 lines.push(OutageMessage::Warning(format!(
-                    "{} takes no log{}: {writes}",
+                    "{} rejects log writes{}: {writes}",
                     name(node),
                     reason(node)
                 )));
@@ -167,7 +167,7 @@ fn describe(group: &GroupStatus, nodes: &[NodeStatus], lasts: Duration) -> Strin
         .collect();
     let (all, live) = (group.members.len(), group.members.iter().filter(|member| member.live).count());
     format!(
-        "protection group {} cannot be written for {} s: {live} of {all} copies take log. Commits wait and nothing is lost. \
+        "protection group {} has not been writable for {} s: {live} of {all} copies accept log writes. Commits wait and nothing is lost. \
          Missing: {}",
         group.pg,
         lasts.as_secs(),
@@ -234,10 +234,10 @@ mod tests {
         );
         let (group, lines) = at(&mut outages, 5, 12);
         assert_eq!(group.members[5].away_s, Some(2));
-        let told = "storage node 6 at 10.0.0.6:5461 in az 2 takes no log (device full): writes go on with the other copies";
+        let told = "storage node 6 at 10.0.0.6:5461 in az 2 rejects log writes (device full): writes continue with the other copies";
         assert_eq!(lines, [OutageMessage::Warning(told.to_owned())]);
         assert_eq!(at(&mut outages, 5, 13).1, []);
-        let back = "storage node 6 at 10.0.0.6:5461 in az 2 takes log again after 32 s";
+        let back = "storage node 6 at 10.0.0.6:5461 in az 2 accepts log writes again after 32 s";
         assert_eq!(at(&mut outages, 6, 42).1, [OutageMessage::Info(back.to_owned())]);
     }
 
@@ -248,7 +248,7 @@ mod tests {
         let (group, lines) = at(&mut outages, 3, 70);
         let problem = group.problem.expect("commits wait");
         for part in [
-            "protection group 0 cannot be written for 60 s: 3 of 6 copies take log. Commits wait and nothing is lost",
+            "protection group 0 has not been writable for 60 s: 3 of 6 copies accept log writes. Commits wait and nothing is lost",
             "storage node 4 at 10.0.0.4:5461 in az 1 (device full) for 60 s; storage node 5",
         ] {
             assert!(problem.contains(part), "{part} in {problem}");

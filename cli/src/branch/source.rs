@@ -180,7 +180,7 @@ pub(super) async fn fence(client: &MetaClient, left: &str) {
         Ok(volume) => volume.close().await,
         Err(error) => eprintln!(
             "sextant: the names are exchanged, but storage has not fenced the writer of \"{left}\": {error}. An engine that cannot reach \
-             the metadata group may go on committing there; stop it"
+             the metadata group may keep committing there; stop it"
         ),
     }
 }

@@ -105,14 +105,15 @@ impl Display for Made {
 /// A failure to create a certificate. Existing files are unchanged.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CertsError {
-    #[error("{path} is there already. To replace it, give --renew")]
+    #[error("{path} already exists. To replace it, pass --renew")]
     Exists { path: PathBuf },
     #[error("there is no {path} to renew. Omit --renew to create it")]
     Nothing { path: PathBuf },
     #[error("there is no certificate authority in {dir}. Create one: `sextant certs init --dir {dir}`", dir = .dir.display())]
     NoAuthority { dir: PathBuf },
     #[error(
-        "the authority {path} ended on {on}, so certificates issued by it would be rejected. Renew it with `sextant certs init --renew`, then give every \
+        "the authority {path} expired on {on}, so certificates issued by it would be rejected. \
+         Renew it with `sextant certs init --renew`, then give every \
          process the new ca.crt", path = .path.display()
     )]
     Ended { path: PathBuf, on: String },
@@ -297,7 +298,7 @@ mod tests {
         let long_ago = now - Duration::from_secs(100 * 86_400);
         init(dir, 10, false, long_ago).expect("made");
         let error = issue(dir, "a", Vec::new(), 5, false, now).expect_err("too late").to_string();
-        assert!(error.contains("ca.crt ended on 2") && error.contains("--renew"), "{error}");
+        assert!(error.contains("ca.crt expired on 2") && error.contains("--renew"), "{error}");
         init(dir, 50, true, now).expect("renewed");
         let (made, _) = issue(dir, "a", Vec::new(), 5, false, now).expect("issued");
         init(dir, 100, true, now).expect("renewed again");

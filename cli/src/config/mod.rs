@@ -79,7 +79,7 @@ pub(crate) enum ConfigError {
          named by its HTTP address"
     )]
     Unknown(String),
-    #[error("{process} does not tell its settings: {reason}")]
+    #[error("{process} does not report its settings: {reason}")]
     Silent { process: String, reason: String },
     #[error("cannot print: {0}")]
     Print(#[from] std::io::Error),
@@ -319,7 +319,7 @@ mod tests {
         let found = Differences::find(vec![Ok(told()), Err(silent)]);
         let text = found.to_string();
         assert!(text.contains("engine-1  cache_bytes  100      200   the file was changed"), "{text}");
-        assert!(text.contains("storage node 5 does not tell its settings: refused"), "{text}");
+        assert!(text.contains("storage node 5 does not report its settings: refused"), "{text}");
         assert_eq!(found.differences.len(), 1, "{text}");
         assert!(Differences::find(Vec::new()).is_empty());
     }

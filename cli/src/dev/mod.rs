@@ -156,12 +156,12 @@ pub(crate) enum DevError {
     )]
     OtherBasePort { dir: PathBuf, kept: u16, wanted: u16 },
     #[error(
-        "the volume in {dir} was made with segments \"{kept}\", which cannot be changed; start it without --segments, or give \
+        "the volume in {dir} was created with segments \"{kept}\", which cannot be changed; start it without --segments, or give \
          \"{wanted}\" another folder"
     )]
     OtherSegments { dir: PathBuf, kept: Segments, wanted: Segments },
     #[error(
-        "the cluster in {dir} was made without encryption, and stays as it is; start it without --encrypt, or give an encrypted \
+        "the cluster in {dir} was created without encryption, which cannot be changed; start it without --encrypt, or give an encrypted \
          one another folder"
     )]
     Plain { dir: PathBuf },

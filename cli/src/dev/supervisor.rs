@@ -234,7 +234,7 @@ impl Supervisor<'_> {
         };
         let next = match self.wishes.restart {
             true => format!("starting it again in {} ms", pause.as_millis()),
-            false => "leaving it so".to_owned(),
+            false => "not restarting it".to_owned(),
         };
         print_line(&format!("{} {how}; {next}", child.spec.name));
         if status.is_ok_and(|status| status.signal().is_none())

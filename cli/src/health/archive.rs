@@ -32,8 +32,8 @@ pub(super) fn find(report: &Report) -> Vec<Problem> {
         let told: Vec<_> = all.filter(|(_, problem)| problem.kind == kind).collect();
         let (_, oldest) = told.iter().max_by_key(|(_, problem)| problem.for_s)?;
         let nodes: Vec<String> = told.iter().map(|(node, _)| node.to_string()).collect();
-        let who = format!("the archive, as storage nodes {} see it", nodes.join(", "));
-        let problem = warning(who, format!("it is {kind}: {}", oldest.what), ["Writes go on", data, todo]);
+        let who = format!("the archive, as reported by storage nodes {}", nodes.join(", "));
+        let problem = warning(who, format!("it is {kind}: {}", oldest.what), ["Writes continue", data, todo]);
         Some(Problem { for_s: Some(oldest.for_s), ..problem })
     };
     KINDS.into_iter().filter_map(of_kind).collect()

@@ -47,9 +47,9 @@ fn ends_soon(who: String, ends: SystemTime, now: SystemTime) -> Option<Problem> 
     (left < SOON).then(|| {
         warning(
             who,
-            format!("its certificate ends on {}, in {} days", certs::day(ends), left.as_secs() / 86_400),
+            format!("its certificate expires on {}, in {} days", certs::day(ends), left.as_secs() / 86_400),
             [
-                "Writes go on. After it expires, other processes reject new connections from this one",
+                "Writes continue. After it expires, other processes reject new connections from this one",
                 "Nothing is lost",
                 "Make a new one with `sextant certs issue --renew` and put it into the process's tls_dir: it is loaded without a restart",
             ],

@@ -9,7 +9,7 @@ pub(super) fn find(events: &[Event], now_ms: u64) -> Vec<Problem> {
     let problem = |(volume, count)| {
         warning(
             format!("volume \"{volume}\""),
-            format!("failovers repeat: {count} in the last {} minutes", FAILOVER_WINDOW.as_secs() / 60),
+            format!("repeated failovers: {count} in the last {} minutes", FAILOVER_WINDOW.as_secs() / 60),
             [
                 "Each failover ends all sessions and open transactions",
                 "Nothing that was acknowledged is lost",
@@ -40,7 +40,7 @@ mod tests {
         };
         let events =
             [(1, "lease lapsed"), (2, "switchover"), (5, "lease lapsed"), (9, "lease lapsed")].map(event);
-        assert!(find(&events, 10 * 60_000)[0].what.contains("failovers repeat: 3"));
+        assert!(find(&events, 10 * 60_000)[0].what.contains("repeated failovers: 3"));
         assert!(find(&events, 12 * 60_000).is_empty());
     }
 }

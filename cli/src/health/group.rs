@@ -39,7 +39,7 @@ fn judge(asked: usize, silent: &[SocketAddr], error: &MetaError) -> Problem {
         severity: Severity::Critical,
         who: "metadata group".to_owned(),
         what: format!(
-            "{} of the {asked} members that were asked answer, and none of them leads: {error}",
+            "{} of the {asked} members that were contacted respond, and none of them is the leader: {error}",
             asked - silent.len()
         ),
         for_s: None,

@@ -112,7 +112,7 @@ mod tests {
             who: "storage node 5".to_owned(),
             what: "silent".to_owned(),
             for_s: Some(12),
-            writes: "Writes go on".to_owned(),
+            writes: "Writes continue".to_owned(),
             data: "Nothing is lost".to_owned(),
             todo: "Start it again".to_owned(),
         };
@@ -123,7 +123,7 @@ mod tests {
         assert_eq!(verdict(Vec::new()), "healthy: 6 storage nodes\n");
         assert_eq!(
             verdict(vec![problem]),
-            "WARNING  storage node 5 for 12 s\n  what    silent\n  writes  Writes go on\n  data    Nothing is lost\n  do      \
+            "WARNING  storage node 5 for 12 s\n  what    silent\n  writes  Writes continue\n  data    Nothing is lost\n  do      \
              Start it again\n"
         );
     }

@@ -33,7 +33,7 @@ fn full_disk(node: &Node, limits: Limits) -> Option<Problem> {
             name(node),
             format!("{} of {} are free on its disk", bytes(free_bytes), bytes(total_bytes)),
             [
-                "Writes go on. Once the disk is full, this node rejects new log, and writes rely on the other copies",
+                "Writes continue. Once the disk is full, this node rejects new log, and writes rely on the other copies",
                 "Nothing is lost: a full node keeps and serves what it has",
                 "Give it space, or another disk: stop it, copy its data folder, start it there",
             ],
@@ -47,7 +47,7 @@ fn damage(node: &Node) -> Option<Problem> {
         name(node),
         format!("{files} log files are damaged and cannot be freed yet"),
         [
-            "Writes go on",
+            "Writes continue",
             "The damaged log is fetched from peers. Until then there is one fewer good copy",
             "Look at this node's log. If the damage recurs, replace the disk: `sextant segment replace`",
         ],

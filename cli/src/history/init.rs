@@ -29,7 +29,7 @@ struct Initialized {
 impl std::fmt::Display for Initialized {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let gets = if self.is_done { "has" } else { "would get" };
-        write!(f, "{} {gets} a new marker, with which storage nodes archive there again", self.archive)
+        write!(f, "{} {gets} a new marker, which lets storage nodes archive there again", self.archive)
     }
 }
 

@@ -219,8 +219,8 @@ impl Display for Status {
             let nodes = nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
             writeln!(
                 f,
-                "NOT ARCHIVED by storage nodes {nodes}: volume {volume}. It is encrypted, and they have no key for the archive, or another one \
-                 than its own. Name it in their configuration (archive_key_file); they keep the log meanwhile, up to archive_hold_bytes"
+                "NOT ARCHIVED by storage nodes {nodes}: volume {volume}. It is encrypted, and they have no key for the archive, or the wrong key. \
+                 Set the key in their configuration (archive_key_file); they keep the log meanwhile, up to archive_hold_bytes"
             )?;
         }
         if self.groups.is_empty() {

@@ -36,7 +36,7 @@ pub(super) fn table(nodes: &[Listed]) -> Table {
                 format!("maintenance, silent{}", Since(node.silent_s))
             }
             (false, _) => format!("silent{}", Since(node.silent_s)),
-            (true, Some(false)) => "takes no log".to_owned(),
+            (true, Some(false)) => "rejects log writes".to_owned(),
             (true, _) if node.draining => "draining".to_owned(),
             (true, _) if node.maintenance_s.is_some() => "maintenance".to_owned(),
             (true, _) => "up".to_owned(),

@@ -36,7 +36,7 @@ pub(super) fn table(volumes: &[Volume]) -> Table {
 /// Returns the state of the volume's worst protection group, unless its writer is unresponsive.
 fn state(volume: &Volume) -> String {
     if volume.writer.as_ref().is_some_and(|writer| !writer.alive) {
-        return "NO SQL: its engine is silent".to_owned();
+        return "NO SQL: its engine is not responding".to_owned();
     }
     let worst = volume.pgs.iter().min_by_key(|pg: &&PgStatus| (pg.recoverable, pg.writable, pg.takes_log()));
     worst.map_or("no protection group", PgStatus::verdict).to_owned()

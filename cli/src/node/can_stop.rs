@@ -174,7 +174,7 @@ fn of_group(volume: &str, pg: &PgStatus, durable: Lsn, gone: &BTreeSet<NodeId>) 
     } else if stay.iter().all(|one| write.met(without(one))) {
         (true, format!("{left} of {copies} copies remain, and one more may fail"))
     } else {
-        (true, format!("{left} of {copies} copies remain; should one more fail meanwhile, commits wait"))
+        (true, format!("{left} of {copies} copies remain; if one more fails meanwhile, commits will wait"))
     };
     Group { volume: volume.to_owned(), pg: pg.pg, can_stop, stay: left, copies, reason }
 }
@@ -244,7 +244,7 @@ mod tests {
             "{one:?}"
         );
         let zone = group(6, 700, &[1, 2]);
-        assert!(zone.can_stop && zone.reason.contains("should one more fail"), "{zone:?}");
+        assert!(zone.can_stop && zone.reason.contains("if one more fails"), "{zone:?}");
         assert_eq!(group(6, 700, &[77]).reason, "it has no copy there");
         let degraded = group(5, 700, &[1, 2]);
         assert!(!degraded.can_stop && degraded.reason.contains("node 6 does not answer"), "{degraded:?}");

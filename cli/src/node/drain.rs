@@ -60,7 +60,7 @@ impl Display for Plan {
             writeln!(f, "{table}")?;
         }
         match (state, copies.len()) {
-            (State::Planned, 0) => write!(f, "storage node {node} holds no copy: nothing is to be moved"),
+            (State::Planned, 0) => write!(f, "storage node {node} holds no copy: there is nothing to move"),
             (State::Planned, all) => write!(
                 f,
                 "{} of {all} copies on storage node {node} can move to other nodes in zone {az}; nothing was changed: --dry-run",

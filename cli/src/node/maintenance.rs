@@ -66,8 +66,8 @@ impl Display for Outcome {
             }
             State::Begun => write!(
                 f,
-                "storage nodes {nodes} can be stopped now; their copies stay there{time}. `sextant node resume` ends that as soon as they \
-                 are back"
+                "storage nodes {nodes} can be stopped now; their copies stay there{time}. `sextant node resume` \
+                 ends the maintenance once they are back"
             ),
         }
     }

@@ -37,11 +37,9 @@ fn parse(text: &str) -> Result<Bound, String> {
     };
     match text {
         "none" => Ok(Bound(None)),
-        _ => units
-            .into_iter()
-            .find_map(in_unit)
-            .map(|ms| Bound(Some(ms)))
-            .ok_or_else(|| format!("\"{text}\" is no bound: write 5s, 500ms or 1m, up to 24h, or none")),
+        _ => units.into_iter().find_map(in_unit).map(|ms| Bound(Some(ms))).ok_or_else(|| {
+            format!("\"{text}\" is not a valid lag bound: write 5s, 500ms or 1m, up to 24h, or none")
+        }),
     }
 }
 

@@ -84,11 +84,12 @@ fn loss(region: &Value) -> String {
     let behind = region["lag_bytes"].as_u64().unwrap_or(0);
     match region["lag_ms"].as_i64() {
         Some(ms) if behind == 0 => format!(
-            "Lost is what the other region acknowledged in the last {:.1} s, if it went on",
+            "Promotion loses the commits that the other region acknowledged in the last {:.1} s, if it kept running",
             ms as f64 / 1000.0
         ),
         Some(ms) => format!(
-            "Lost is what the other region acknowledged in the last {:.1} s; it was {behind} bytes of log ahead at the last contact",
+            "Promotion loses the commits that the other region acknowledged in the last {:.1} s; it was {behind} bytes of log \
+             ahead at the last contact",
             ms as f64 / 1000.0
         ),
         None => "The engine here does not report its lag: commits that have not arrived from the other region are lost".to_owned(),
@@ -213,7 +214,7 @@ async fn until_written(client: &MetaClient, name: &str) -> Result<(), RegionErro
         if began.elapsed() > STEP {
             let now = "It becomes writable once an engine runs for it in this region: see `sextant status`"
                 .to_owned();
-            let what = format!("volume \"{name}\" is promoted, and no engine writes it");
+            let what = format!("volume \"{name}\" is promoted, but has no writer engine yet");
             return Err(RegionError::NotDone { what, seconds: STEP.as_secs(), now });
         }
         sleep(LOOK).await;

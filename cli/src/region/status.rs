@@ -84,7 +84,7 @@ fn lines(volume: &VolumeInfo, engine: &Value) -> Vec<Line> {
 impl Display for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         if self.volumes.is_empty() {
-            return write!(f, "no volume follows one in another region, or is followed");
+            return write!(f, "no volume is replicated from or to another region");
         }
         let mut table = Table::new(["VOLUME", "ROLE", "OTHER", "STATE", "BEHIND", "LOG", "BOUND"]);
         for line in &self.volumes {

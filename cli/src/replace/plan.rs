@@ -63,11 +63,13 @@ impl Display for Plan {
         writeln!(f, "  old copy  {}", described(*old, self.old_node.as_ref()))?;
         writeln!(f, "  new copy  {}", described(*new, self.new_node.as_ref()))?;
         match self.state {
-            State::ToRevert | State::Reverted => write!(f, "  the old copy stays, the new one leaves"),
+            State::ToRevert | State::Reverted => {
+                write!(f, "  the old copy is kept and the new one is removed")
+            }
             _ => write!(
                 f,
-                "  until the new copy has everything that is durable, writes need four of six with either; then the old one \
-                 leaves"
+                "  until the new copy has everything that is durable, writes need four of six copies in both the old and the new member set; \
+                 then the old copy is removed"
             ),
         }
     }
@@ -100,9 +102,12 @@ mod tests {
             state: State::Planned,
         };
         let text = plan.to_string();
-        for part in
-            ["group 3 of volume \"main\"", "old copy  node 7", "new copy  node 9", "four of six with either"]
-        {
+        for part in [
+            "group 3 of volume \"main\"",
+            "old copy  node 7",
+            "new copy  node 9",
+            "four of six copies in both",
+        ] {
             assert!(text.contains(part), "{part} in\n{text}");
         }
         let json = serde_json::to_value(&plan).expect("JSON");

@@ -273,7 +273,7 @@ impl Health {
         let told = detail["problem"].as_str().map(str::to_owned);
         // Older nodes report only `device_full`, without a problem text.
         let problem = told
-            .or_else(|| is_full.then(|| "the device is full: new log is refused, reads go on".to_owned()));
+            .or_else(|| is_full.then(|| "the device is full: new log is refused, reads continue".to_owned()));
         let seconds = |name: &str| detail[name].as_u64();
         Health {
             space: space(detail),

@@ -83,19 +83,20 @@ fn of_volume(volume: &Volume) -> Vec<Problem> {
             }
         },
         todo: match missing(pg).as_str() {
-            "" => "Look at the engine's log: it does not reach storage nodes that answer here".to_owned(),
+            "" => "Look at the engine's log: it cannot reach storage nodes that respond to this command"
+                .to_owned(),
             nodes => format!(
                 "Start these storage nodes again, with their data folders, or give them space: {nodes}"
             ),
         },
         who: who(pg),
         what: pg.problem.clone().unwrap_or_else(|| {
-            format!("{} of {} copies take log, too few to write", pg.takes_log(), pg.segments.len())
+            format!("{} of {} copies accept log writes, too few to write", pg.takes_log(), pg.segments.len())
         }),
         for_s: None,
         writes: match pg.recoverable {
             true => "Commits wait until more copies accept log; nothing is lost".to_owned(),
-            false => "Commits wait, and too few copies answer to know what is durable".to_owned(),
+            false => "Commits wait, and too few copies respond to determine what is durable".to_owned(),
         },
     });
     let mut problems: Vec<Problem> = blocked.collect();
@@ -118,7 +119,7 @@ fn of_volume(volume: &Volume) -> Vec<Problem> {
             who: format!("volume \"{}\", engine {} at {}", volume.name, writer.instance, writer.address),
             what: open.clone(),
             for_s: None,
-            writes: "Writes go on".to_owned(),
+            writes: "Writes continue".to_owned(),
             data: "Anyone who can connect can read, change and delete everything".to_owned(),
             todo: "Give the superuser a password (ALTER ROLE postgres PASSWORD '...'), write rules (hba_file), or listen on \
                    127.0.0.1"
@@ -136,7 +137,7 @@ fn region(volume: &Volume) -> Option<Problem> {
         who: format!("volume \"{}\", which follows another region", volume.name),
         what,
         for_s: None,
-        writes: "Writes go on in the other region, unless a lag bound is set".to_owned(),
+        writes: "Writes continue in the other region, unless a lag bound is set".to_owned(),
         data: "Commits acknowledged there in the meantime would be lost if that region failed".to_owned(),
         todo: "`sextant region status` shows the progress. Check the network path to the other region"
             .to_owned(),
@@ -151,7 +152,7 @@ fn few_zones(volume: &Volume) -> Option<Problem> {
         who: format!("volume \"{}\"", volume.name),
         what: format!("degraded: the six copies of a protection group lie in {fewest} of 3 zones"),
         for_s: None,
-        writes: "Writes go on. The loss of one zone would stop them".to_owned(),
+        writes: "Writes continue. The loss of one zone would stop them".to_owned(),
         data: "Nothing is lost. The loss of one zone may lose what was acknowledged".to_owned(),
         todo: "Add storage nodes in other zones, then clone the volume: a new volume spans three zones"
             .to_owned(),
@@ -169,8 +170,8 @@ fn of_node(node: &Node, report: &Report) -> Option<Problem> {
     let (copies, blocked) =
         (pgs().filter(of_this).count(), pgs().filter(of_this).filter(|pg| !pg.writable).count());
     let writes = match (copies, blocked) {
-        (0, _) => "It holds no copy: writes go on".to_owned(),
-        (_, 0) => "Writes go on with the other copies".to_owned(),
+        (0, _) => "It holds no copy: writes continue".to_owned(),
+        (_, 0) => "Writes continue with the other copies".to_owned(),
         (_, blocked) => format!("Commits to {blocked} of its {copies} protection groups wait"),
     };
     let who = format!("storage node {} at {}, az {}", node.id, node.address, node.az);
@@ -209,8 +210,8 @@ fn of_member(member: &Member, report: &Report) -> Option<Problem> {
     let (all, alive) = (voters().count(), voters().filter(|member| member.alive).count());
     let spare = alive.saturating_sub(all / 2 + 1);
     let writes = match spare {
-        0 => format!("Writes go on; should one more of the {all} members fail, no engine can open a volume"),
-        _ => format!("Writes go on; {spare} more of the {all} members may fail"),
+        0 => format!("Writes continue; if one more of the {all} members fails, no engine can open a volume"),
+        _ => format!("Writes continue; {spare} more of the {all} members may fail"),
     };
     let who = format!("metadata member {} at {}", member.id, member.address);
     Some(Problem {
@@ -254,7 +255,9 @@ mod tests {
             of_volume(&volume)
         };
         assert_eq!(with(None), []);
-        let [problem] = &with(Some("everybody who reaches 0.0.0.0:5432 is let in"))[..] else {
+        let [problem] =
+            &with(Some("anyone who can reach 0.0.0.0:5432 can connect without authentication"))[..]
+        else {
             panic!("one problem")
         };
         assert_eq!(problem.severity, Severity::Warning);

@@ -308,7 +308,7 @@ impl PgStatus {
             (true, _) if self.takes_log() == self.segments.len() && self.zones() > 2 => "healthy",
             (true, _) => "writable, degraded",
             (false, true) => "NOT WRITABLE: commits wait; nothing is lost",
-            (false, false) => "UNAVAILABLE: too few copies answer to know what is durable",
+            (false, false) => "UNAVAILABLE: too few copies respond to determine what is durable",
         }
     }
 }

@@ -33,7 +33,7 @@ impl Display for Report {
             let since = if node.alive { Since(None) } else { Since(node.silent_s) };
             let space = node.space.map(|space| format!("  {space}")).unwrap_or_default();
             let refuses = match node.takes_log {
-                Some(false) => format!("  TAKES NO LOG{}", Since(node.problem_s)),
+                Some(false) => format!("  REJECTS LOG WRITES{}", Since(node.problem_s)),
                 _ => String::new(),
             };
             writeln!(
@@ -140,7 +140,7 @@ impl Display for Volume {
             for segment in &pg.segments {
                 let state = match (segment.scl, segment.epoch, &segment.error) {
                     (Some(scl), Some(epoch), _) if segment.takes_log => format!("SCL {scl}, epoch {epoch}"),
-                    (Some(scl), Some(epoch), _) => format!("SCL {scl}, epoch {epoch}, TAKES NO LOG"),
+                    (Some(scl), Some(epoch), _) => format!("SCL {scl}, epoch {epoch}, REJECTS LOG WRITES"),
                     (.., Some(error)) => format!("DOWN ({error})"),
                     _ => "DOWN".to_owned(),
                 };
@@ -236,8 +236,8 @@ mod tests {
         let screen = report.to_string();
         for part in [
             "6/6 copies, NOT WRITABLE",
-            "TAKES NO LOG for 6 min",
-            "volume \"main\", protection group 0: 3 of 6 copies take log, too few to write. Commits wait",
+            "REJECTS LOG WRITES for 6 min",
+            "volume \"main\", protection group 0: 3 of 6 copies accept log writes, too few to write. Commits wait",
             "storage node 1 at 127.0.0.1:5460, az 1 (for 6 min): the device is full. Commits to 1",
         ] {
             assert!(screen.contains(part), "{part} in\n{screen}");
@@ -256,7 +256,7 @@ mod tests {
         for part in [
             "  1    127.0.0.1:5451  SILENT for 90 s  (connection refused)",
             "engine engine-1 at 127.0.0.1:5440 (for 2 h): it does not renew its lease. No SQL until",
-            "metadata member 1 at 127.0.0.1:5451 (for 90 s): silent. Writes go on; should one more of the 3 members fail",
+            "metadata member 1 at 127.0.0.1:5451 (for 90 s): silent. Writes continue; if one more of the 3 members fails",
         ] {
             assert!(screen.contains(part), "{part} in\n{screen}");
         }

@@ -89,7 +89,7 @@ fn node_table(nodes: &[Node]) -> Table<'static> {
     let row = |node: &Node| {
         let (state, colour) = match (node.alive, node.takes_log) {
             (false, _) => (format!("silent{}", Since(node.silent_s)), Color::Red),
-            (true, Some(false)) => ("takes no log".to_owned(), Color::Yellow),
+            (true, Some(false)) => ("rejects log writes".to_owned(), Color::Yellow),
             (true, _) => ("up".to_owned(), Color::Green),
         };
         let space =

@@ -40,7 +40,7 @@ pub(crate) struct Check {
 
 /// Invariants that can be seen from outside: id, statement, what is counted.
 const INVARIANTS: [(&str, &str, &str); 8] = [
-    ("I1", "what the writer calls durable is on a write quorum", "protection groups"),
+    ("I1", "log that the writer reports as durable is on a write quorum", "protection groups"),
     ("I2", "the LSNs and epochs of a copy never decrease", "copies"),
     (
         "I3",

@@ -83,7 +83,7 @@ fn two_looks(first: &ClusterSnapshot, second: &ClusterSnapshot, report: &mut Rep
             membership = membership.and(i08_membership::copy_is_not_ahead(&now, *node, state));
             match second.copy(*node, group.segment) {
                 Some(later) => report.checked("I2", i02_points::copy_advances(*node, state, later)),
-                None => report.unchecked("I2", format!("node {node} does not answer twice")),
+                None => report.unchecked("I2", format!("node {node} did not answer both requests")),
             }
         }
         report.checked("I8", membership);
@@ -114,7 +114,7 @@ async fn durability(group: &Group<'_>, vdl: Lsn, nodes: &mut Nodes, report: &mut
         return;
     };
     let Some(client) = nodes.client(*best) else {
-        report.unchecked("I1", format!("{name}: node {best} does not answer again"));
+        report.unchecked("I1", format!("{name}: node {best} did not answer the second request"));
         return;
     };
     match client.read_chain(group.segment, state.epochs, quorum_scl, 1).await {

@@ -71,7 +71,9 @@ impl Display for Plan {
         let Plan { volume, id, epoch, pgs, nodes, .. } = self;
         writeln!(f, "volume \"{volume}\" ({id}), epoch {epoch}")?;
         match &self.writer {
-            Some(writer) => writeln!(f, "  last writer  {writer}; the drop is refused while its lease runs")?,
+            Some(writer) => {
+                writeln!(f, "  last writer  {writer}; the drop is refused until its lease expires")?
+            }
             None => writeln!(f, "  last writer  none, or it released the volume")?,
         }
         write!(

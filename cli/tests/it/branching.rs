@@ -61,7 +61,7 @@ async fn a_clone_goes_its_own_way_and_can_be_cloned() {
     assert_eq!(rows(&second).await, "5000 12502500 a test");
     let log = cluster.data().join("logs/second.log");
     wait_until(PATIENCE, "all pages are copied", || {
-        std::fs::read_to_string(&log).is_ok_and(|log| log.contains("has all pages itself now"))
+        std::fs::read_to_string(&log).is_ok_and(|log| log.contains("no longer depends on the archive"))
     });
     // Neither its origins nor their archive are needed any more.
     drop(second_engine);
@@ -215,7 +215,7 @@ async fn a_copied_volume_looks_back_without_the_archive_that_it_came_from() {
     run(&client, "UPDATE t SET b = 'old'").await;
     let log = cluster.data().join("logs/old.log");
     wait_until(PATIENCE, "all pages are copied", || {
-        std::fs::read_to_string(&log).is_ok_and(|log| log.contains("has all pages itself now"))
+        std::fs::read_to_string(&log).is_ok_and(|log| log.contains("no longer depends on the archive"))
     });
     let late = next_second(&client).await;
     std::thread::sleep(Duration::from_millis(1100));

@@ -78,7 +78,7 @@ async fn a_copy_of_a_storage_nodes_folder_does_not_take_its_place() {
         log(&node.log).contains("a copy of this storage node's")
     });
     assert_eq!(id(&cluster).expect("where it was")["id"], before);
-    client.batch_execute("INSERT INTO t VALUES (1)").await.expect("writes go on");
+    client.batch_execute("INSERT INTO t VALUES (1)").await.expect("writes continue");
 
     // Once the original has exited, the copy may take its place.
     let pid = node.pid.expect("runs");
@@ -129,7 +129,7 @@ async fn a_copy_of_a_metadata_members_folder_does_not_vote() {
         let code = StandaloneProcess::start(&line(peers), &twin_log).ended(PATIENCE);
         let said = log(&twin_log);
         assert!(
-            !code.success() && said.contains("member 1 runs already, at") && said.contains(&known[0]),
+            !code.success() && said.contains("member 1 is already running at") && said.contains(&known[0]),
             "{said}"
         );
         std::fs::remove_file(&twin_log).expect("removed");

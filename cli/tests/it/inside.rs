@@ -204,7 +204,7 @@ async fn certificates_are_replaced_while_it_runs() {
         assert!(made, "{said}");
     };
     // Count the expiry warnings for the certificates presented to new connections.
-    let warned = || sextant(&["health", "--data", &data]).1.matches("its certificate ends on").count();
+    let warned = || sextant(&["health", "--data", &data]).1.matches("its certificate expires on").count();
     assert_eq!(warned(), 0);
     renew("10");
     wait_until(PATIENCE, "all ten processes show the new one", || warned() == 10);

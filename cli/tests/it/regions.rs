@@ -131,7 +131,7 @@ async fn a_region_is_lost_and_comes_back_as_a_follower() {
     region(&first, &["bound", "main", "none"]).expect("no bound");
 
     let refused = region(&second, &["promote", "main"]).expect_err("it was not confirmed");
-    assert!(refused.contains("--yes") && refused.contains("Lost is what"), "{refused}");
+    assert!(refused.contains("--yes") && refused.contains("Promotion loses the commits"), "{refused}");
     first.kill_all();
     println!("{}", region(&second, &["promote", "main", "--yes"]).expect("promoted"));
     let writer = connect_to(second.port()).await;

@@ -76,7 +76,7 @@ async fn replicas_come_and_go_and_clients_go_on() {
     let mut cluster = Cluster::alone();
     cluster.start(&["--replicas", "0..3", "--replica-load", "100"]);
     wait_until(PATIENCE, "it is said", || {
-        cluster.supervisor_output().contains("come and go by load: 0 to 3 replicas, each at 100 %")
+        cluster.supervisor_output().contains("autoscaled by load: 0 to 3 replicas, each at 100 %")
     });
     run(&cluster.connect().await, "create table t (i int); insert into t select generate_series(1, 1000)")
         .await;
@@ -125,9 +125,9 @@ async fn replicas_come_and_go_and_clients_go_on() {
     assert!(said.contains("1 to 1 replicas") && said.contains("next start"), "{said}");
     cluster.start(&[]);
     wait_until(PATIENCE, "the replica is there again", || replicas(&cluster)[0] == ["engine-2"]);
-    assert!(autoscale(&cluster, &["--off"]).contains("do not come and go"));
+    assert!(autoscale(&cluster, &["--off"]).contains("autoscaling is off"));
     wait_until(PATIENCE, "it has ended", || {
-        cluster.supervisor_output().contains("replicas stay as they are from now on")
+        cluster.supervisor_output().contains("replica autoscaling is now off")
     });
     assert_eq!(replicas(&cluster)[0], ["engine-2"]);
     cluster.stop();

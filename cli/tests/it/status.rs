@@ -69,23 +69,26 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
     wait_until(Duration::from_secs(30), "the member is silent", || status(&cluster, &[]).contains(&silent));
     let screen = status(&cluster, &[]);
     assert!(screen.contains(&format!("metadata member {id} at {} (for", member.address)), "{screen}");
-    assert!(screen.contains("Writes go on; should one more of the 3 members fail"), "{screen}");
+    assert!(screen.contains("Writes continue; if one more of the 3 members fails"), "{screen}");
     let node = cluster.role("segment").remove(0);
     kill(&node);
     let (code, screen) = status_and_code(&cluster, &[]);
     assert_eq!(code, Some(1), "{screen}");
-    for part in ["3/6 copies, NOT WRITABLE", "problems", "3 of 6 copies take log, too few to write"] {
+    for part in ["3/6 copies, NOT WRITABLE", "problems", "3 of 6 copies accept log writes, too few to write"]
+    {
         assert!(screen.contains(part), "{part} in\n{screen}");
     }
 
     // Its engine says the same, and who is missing.
     let engine = cluster.engine();
     let log = || std::fs::read_to_string(&engine.log).expect("its log");
-    wait_until(Duration::from_secs(20), "the engine logs it", || log().contains("group 0 cannot be written"));
+    wait_until(Duration::from_secs(20), "the engine logs it", || {
+        log().contains("group 0 has not been writable")
+    });
     let missing = format!("at {} in az 0", node.address);
     let health = http_get::health(&engine.http.to_string(), Duration::from_secs(5)).await.expect("an answer");
     let problem = health["detail"]["problem"].as_str().expect("a problem");
-    assert!(problem.contains("3 of 6 copies take log") && problem.contains(&missing), "{problem}");
+    assert!(problem.contains("3 of 6 copies accept log writes") && problem.contains(&missing), "{problem}");
     cluster.stop();
 }
 

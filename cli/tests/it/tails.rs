@@ -87,7 +87,7 @@ async fn what_a_volume_is_made_of_is_chosen_once() {
     engine.args(["engine", "--instance", "other", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"]);
     engine.args(["--volume", &volume, "--segments", "full"]).args(cluster.meta_flags());
     let (ended, said) = output(&mut engine, PATIENCE);
-    assert!(!ended.success() && said.contains("was made with segments \"full-tail\""), "{said}");
+    assert!(!ended.success() && said.contains("was created with segments \"full-tail\""), "{said}");
 
     cluster.stop();
     let (ended, said) = output(&mut cluster.command(&["--segments", "full"]), PATIENCE);

@@ -222,12 +222,12 @@ impl Authenticator {
         let rules = self.rules.read().clone();
         let why = match (rules, &self.files.rules) {
             (Some(rules), Some(path)) => {
-                format!("line {} of {} asks for no password", rules.open_line()?, path.display())
+                format!("line {} of {} requires no password", rules.open_line()?, path.display())
             }
             _ if asks_for_passwords(database) => return None,
             _ => "no superuser has a password, and there are no rules".to_owned(),
         };
-        Some(format!("everybody who reaches {} is let in: {why}", self.listen))
+        Some(format!("anyone who can reach {} can connect without authentication: {why}", self.listen))
     }
 }
 

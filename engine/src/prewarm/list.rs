@@ -45,7 +45,7 @@ fn number(bytes: &[u8]) -> u64 {
 /// Decodes the page list of the given volume. An error explains why it is unusable.
 fn decode(bytes: &[u8], (cluster, volume): Identity) -> Result<Vec<PageId>, String> {
     let Some((head, rest)) = bytes.split_at_checked(HEAD).filter(|(head, _)| head.starts_with(MAGIC)) else {
-        return Err("it is no list of pages".to_owned());
+        return Err("the file is not a page list".to_owned());
     };
     if head[7] != FORMAT {
         return Err("the file was written by another version of Sextant".to_owned());
@@ -60,7 +60,7 @@ fn decode(bytes: &[u8], (cluster, volume): Identity) -> Result<Vec<PageId>, Stri
         return Err("it is damaged".to_owned());
     }
     if head[8..24] != cluster.0.to_le_bytes() || head[24..32] != volume.0.to_le_bytes() {
-        return Err("it is of another cluster or volume".to_owned());
+        return Err("the file belongs to another cluster or volume".to_owned());
     }
     Ok(pages.chunks_exact(8).map(|page| PageId(number(page))).collect())
 }
@@ -73,7 +73,7 @@ pub(super) fn read(path: &Path, identity: Identity) -> Result<Option<Vec<PageId>
     };
     // Opening a pipe would block until it has a writer.
     if !kind.is_file() {
-        return Err("it is no file".to_owned());
+        return Err("the path is not a regular file".to_owned());
     }
     let file = File::open(path).map_err(|error| error.to_string())?;
     let mut bytes = Vec::new();
@@ -152,8 +152,8 @@ mod tests {
         let mut newer = good.clone();
         newer[7] = b'2';
         refused(&newer, "another version");
-        refused(b"", "no list");
-        refused(&[0; 100_000], "no list");
+        refused(b"", "not a page list");
+        refused(&[0; 100_000], "not a page list");
         for end in HEAD..good.len() {
             refused(&good[..end], "end is missing");
         }
@@ -167,7 +167,7 @@ mod tests {
         assert_eq!(std::fs::read(&path).unwrap(), b"a diary");
         std::fs::remove_file(&path).unwrap();
         std::fs::create_dir(&path).unwrap();
-        assert_eq!(read(&path, OURS), Err("it is no file".to_owned()));
+        assert_eq!(read(&path, OURS), Err("the path is not a regular file".to_owned()));
         assert!(write(&path, OURS, &pages).is_err());
         assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1);
     }

@@ -117,7 +117,7 @@ impl RegionFollower<'_> {
             let left = self.meta.change_region(self.id, RegionChange::Leave { epoch: self.epoch, lsn }).await;
             match left {
                 Ok(_) => {
-                    tracing::warn!(%lsn, "the volume is promoted: it follows no other region any more");
+                    tracing::warn!(%lsn, "the volume is promoted: it no longer follows another region");
                     return Ok(Next::Open { reach: Lsn::ZERO });
                 }
                 Err(MetaError::Fenced { current }) => return Err(self.fenced(current)),

@@ -95,7 +95,7 @@ impl Replay {
         order.cut(vdl);
         pool.replay(&followed, &mut order, vdl).map_err(|error| error.to_string())?;
         if order.last() != vdl {
-            return Err(format!("the log between {} and {vdl} did not come", order.last()));
+            return Err(format!("the log between {} and {vdl} was not received", order.last()));
         }
         let began = Instant::now();
         loop {
@@ -161,7 +161,7 @@ mod tests {
         assert_eq!(pool.stats().misses, 1);
 
         let lacking = take_over(replica(&memory, begins, page, all - 1).await).await;
-        assert!(lacking.err().unwrap().contains("did not come"));
+        assert!(lacking.err().unwrap().contains("was not received"));
 
         let shared = replica(&memory, begins, page, all).await;
         let _session = Arc::clone(&shared.pool);

@@ -55,7 +55,7 @@ impl End {
         match self {
             End::HandOver => SqlError::new(
                 codes::ADMIN_SHUTDOWN,
-                "terminating connection because another engine takes over the volume",
+                "terminating connection because another engine is taking over the volume",
             )
             .hint("Reconnect to the new writer.")
             .routine(ENGINE_ENDS),

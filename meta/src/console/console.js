@@ -66,7 +66,7 @@ function copiesByNode(state) {
         // A volume without a writer has no reports on its copies, so a copy that receives no log is idle, not faulty.
         const isIdle = !volume.writer && state.view.nodes.some((known) => known.id === node && known.alive);
         const kind = isIdle ? "idle" : !member ? "away" : member.live ? "live" : member.catching_up ? "behind" : "away";
-        const words = { live: "takes log", behind: "is brought up to date", away: "is away, or its engine is",
+        const words = { live: "accepts log writes", behind: "is brought up to date", away: "is away, or its engine is",
           idle: created ? "has no engine" : "is made when the volume is first opened" }[kind];
         const text = `${volume.name}, group ${placed.pg}: ${words}, ${bytes(lag)} behind`;
         copies.set(node, [...(copies.get(node) ?? []), { kind, lag, text }]);
@@ -149,7 +149,7 @@ function showTables(state) {
     const silent = state.view.writers_silent_ms[volume.id] >= 3000;
     const isUnopened = volume.pgs.every((group) => group.members.every((member) => !member.created));
     const verdict = volume.paused ? ["good", "rests until a client comes"]
-      : !volume.writer && isUnopened ? ["good", "not opened yet"] : !volume.writer ? ["busy", "no engine has it open"] : silent ? ["bad", "its engine is silent"]
+      : !volume.writer && isUnopened ? ["good", "not opened yet"] : !volume.writer ? ["busy", "no engine has it open"] : silent ? ["bad", "its engine is not responding"]
       : health?.problem ? ["bad", "commits wait"] : ["good", "can be written"];
     const writer = volume.writer ? `${volume.writer.instance} at ${volume.writer.advertise}` : "";
     const standbys = state.view.standbys.filter((standby) => standby.volume === volume.id).map(({ instance, advertise }) => {

@@ -54,7 +54,7 @@ impl Member {
             }
             if hello.process != Some(self.process) {
                 return Err(MetaError::fatal(format!(
-                    "member {id} runs already, at {addr}, and this process has a copy of its data folder, or its id; nothing was \
+                    "member {id} is already running at {addr}, and this process has a copy of its data folder, or its id; nothing was \
                      changed. Two processes with one member's votes can undo committed changes: stop one of them"
                 )));
             }
@@ -101,7 +101,7 @@ impl Member {
         }
         if self.group.get().is_some_and(|group| group.members().is_empty()) {
             return Some(format!(
-                "this process is no member of the group yet: `sextant meta add {}={}` lets it in",
+                "this process is not a member of the group yet: add it with `sextant meta add {}={}`",
                 self.config.id,
                 self.own_address()
             ));

@@ -29,7 +29,7 @@ impl Member {
         {
             return;
         }
-        let first = self.new_audit_record(("the audit trail begins", String::new()), "done".to_owned());
+        let first = self.new_audit_record(("audit trail started", String::new()), "done".to_owned());
         if let Err(error) = group.propose(Command::Audit { records: vec![first] }).await {
             tracing::debug!(%error, "could not start the audit trail yet");
         }
@@ -105,7 +105,7 @@ impl Member {
                 ("remove metadata member", format!("member {id}"))
             }
             Request::RequireZones { zones } => {
-                ("require zones", format!("new groups lie in {zones} zones at least"))
+                ("require zones", format!("new groups span at least {zones} zones"))
             }
             Request::Maintain { node, for_s: Some(for_s) } => {
                 ("begin maintenance", format!("storage node {node} for {} min", for_s.div_ceil(60)))

@@ -194,7 +194,7 @@ fn log_statement_wait(statement: StatementId, payload: &[u8], time: Duration) {
     let name = payload.split(|byte| *byte == b'"').nth(1).unwrap_or_default();
     let (request, ms) = (String::from_utf8_lossy(name), time.as_millis() as u64);
     if time >= LONG {
-        tracing::warn!(%statement, %request, ms, "the metadata group took long to answer");
+        tracing::warn!(%statement, %request, ms, "slow response from the metadata group");
     } else {
         tracing::debug!(%statement, %request, ms, "the metadata group answered");
     }

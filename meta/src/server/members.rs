@@ -180,8 +180,9 @@ fn plan(
     let Some(may_fail_after) = tolerated_failures(&after, &alive) else {
         let silent: Vec<String> = silent.iter().map(u64::to_string).collect();
         return Err(MetaError::refused(format!(
-            "silent members: {}. Without {} the remaining live members would not form a majority, and no engine could open a volume; nothing was \
-             changed. Start the silent ones, or replace them first",
+            "unresponsive members: {}. \
+             Without {} the remaining live members would not form a majority, and no engine could open a volume; nothing was \
+             changed. Start the unresponsive ones, or replace them first",
             silent.join(", "),
             old.map_or_else(|| "more".to_owned(), |old| format!("member {old}"))
         )));
@@ -213,7 +214,7 @@ mod tests {
     #[test]
     fn what_would_stop_the_group_is_refused() {
         let refused = planned(&[1, 2], MemberChange::Remove { id: 2 }).expect_err("one of two would live");
-        assert!(refused.to_string().contains("silent members: 3."), "{refused}");
+        assert!(refused.to_string().contains("unresponsive members: 3."), "{refused}");
         let fewer = planned(&[1, 2, 3], MemberChange::Remove { id: 2 }).expect("two of two");
         assert_eq!((fewer.may_fail_before, fewer.may_fail_after), (1, 0));
         assert!(planned(&[1, 2], MemberChange::Remove { id: 3 }).is_ok(), "the lost one may go");

@@ -134,8 +134,7 @@ impl MetaState {
             let living = in_zone().filter(|node| alive.contains(node)).count();
             MetaError::NotEnoughNodes {
                 needed: format!(
-                    "a living storage node in zone {az} that holds no copy of protection group {pg}, to succeed \
-                     node {old}"
+                    "a live storage node in zone {az} that holds no copy of protection group {pg}, to replace node {old}"
                 ),
                 have: match self.encryption.volumes.contains(&volume) {
                     true => format!("of the {living} live nodes in that zone, none is free and encrypts its disk"),

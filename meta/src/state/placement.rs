@@ -102,7 +102,7 @@ impl MetaState {
         };
         let have: Vec<String> = (0..AZS as u16).map(|az| count(AzId(az))).collect();
         let needed = match need {
-            LivenessRequirement::AllAlive => "two living storage nodes in each of three zones".to_owned(),
+            LivenessRequirement::AllAlive => "two live storage nodes in each of three zones".to_owned(),
             LivenessRequirement::WriteQuorumAlive => {
                 format!("two storage nodes in each of three zones, {WRITE_QUORUM} of them alive")
             }

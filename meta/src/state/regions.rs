@@ -99,7 +99,11 @@ impl MetaState {
             RegionChange::Promote => match &mut volume.region.follows {
                 Some(follows) => follows.ends = true,
                 None if volume.region.left.is_some() => {}
-                None => return Err(MetaError::refused(format!("volume \"{name}\" follows no other one"))),
+                None => {
+                    return Err(MetaError::refused(format!(
+                        "volume \"{name}\" does not follow another volume"
+                    )));
+                }
             },
             RegionChange::Leave { epoch, lsn } => {
                 check_epoch(volume, *epoch)?;

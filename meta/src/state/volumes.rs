@@ -149,7 +149,7 @@ impl MetaState {
         }
         let stranger = nodes.iter().find(|node| group.members.iter().all(|member| member.node != **node));
         if let Some(node) = stranger {
-            return Err(MetaError::refused(format!("node {node} is no member of protection group {pg}")));
+            return Err(MetaError::refused(format!("node {node} is not a member of protection group {pg}")));
         }
         for member in &mut group.members {
             member.created |= nodes.contains(&member.node);

@@ -15,7 +15,7 @@ async fn a_branch_takes_the_name_of_its_origin_and_the_old_writer_finds_out() {
     let cluster = Cluster::started(3).await;
     let client = cluster.client().operated_by("ann");
     let (id, _, _beats) = cluster.with_nodes().await;
-    eventually("the audit trail begins", || async {
+    eventually("audit trail started", || async {
         client.audit().await.ok().filter(|trail| !trail.is_empty())
     })
     .await;

@@ -12,7 +12,9 @@ const MAX_TEXT: usize = 4096;
 #[non_exhaustive]
 pub enum SegmentError {
     /// A newer writer has opened the volume. The caller has lost it for good and must stop.
-    #[error("fenced: the volume is open under epoch {current}; this writer's epoch is over and it must stop")]
+    #[error(
+        "fenced: the volume is open under epoch {current}; this writer's epoch is superseded and it must stop"
+    )]
     Fenced {
         /// The segment's epoch.
         current: VolumeEpoch,

@@ -320,7 +320,7 @@ fn log_that_waits_is_refused_while_the_device_is_full_and_taken_once_there_is_sp
         assert!(!talk.waits());
         let scl = talk.scl();
         for page in 0..42 {
-            assert_eq!(read(&talk.node, page, scl).await, talk.writer.page(page, scl), "reads go on");
+            assert_eq!(read(&talk.node, page, scl).await, talk.writer.page(page, scl), "reads continue");
         }
         let again = talk.ask(batches[3].clone()).await;
         talk.round().await;

@@ -159,7 +159,7 @@ impl LogScan {
             return Err(not(LayoutError::Foreign { what: "file" }.to_string()));
         }
         if header.sequence != self.end.next.sequence {
-            return Err(not(format!("group {} stands there", header.sequence)));
+            return Err(not(format!("found group {} instead", header.sequence)));
         }
         let group = rest.slice(..GROUP_HEADER + header.payload as usize);
         let mut entries = Vec::with_capacity(header.entries.min(1024) as usize);

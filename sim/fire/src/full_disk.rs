@@ -51,7 +51,7 @@ pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io
         if Instant::now() > deadline {
             let node = &storm.cluster.nodes[SMALL_NODE];
             let what = format!(
-                "{} takes no log {ACCEPTED_LIMIT:?} after its disk has space again; its log ends with\n{}",
+                "{} rejects log writes {ACCEPTED_LIMIT:?} after its disk has space again; its log ends with\n{}",
                 node.name,
                 node.last_lines(5)
             );

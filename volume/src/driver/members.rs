@@ -123,7 +123,7 @@ impl Driver {
         let Some(members) = self.core.borrow_mut().adopt_members(group, info, self.epoch.get()) else {
             return;
         };
-        tracing::info!(pg = %info.pg, membership = %info.membership, "a protection group's members change");
+        tracing::info!(pg = %info.pg, membership = %info.membership, "a protection group's membership is changing");
         for member in members {
             let at = Place { group, member };
             let (live, connected) = {

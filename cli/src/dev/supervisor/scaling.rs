@@ -71,7 +71,7 @@ impl Supervisor<'_> {
             PollResult::On(wish, seen) => (wish, seen),
             PollResult::Off => {
                 if self.scaling.plan.take().is_some() {
-                    print_line("replicas stay as they are from now on");
+                    print_line("replica autoscaling is now off");
                 }
                 return false;
             }
@@ -87,7 +87,7 @@ impl Supervisor<'_> {
         self.scaling.said.clear();
         let mut has_changed = false;
         if self.scaling.plan.is_none() {
-            print_line(&format!("replicas come and go by load: {wish}"));
+            print_line(&format!("replicas are autoscaled by load: {wish}"));
             let names = (2..=REPLICAS_MAX + 1).map(|id| format!("{}-{id}", Role::Engine.verb()));
             let mut plan = Plan::new(wish.clone(), names);
             let running = self.children.iter().filter(|child| child.spec.is_replica() && !child.is_stopped);

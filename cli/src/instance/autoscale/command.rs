@@ -56,7 +56,7 @@ impl Command {
                     signal(&child, libc::SIGKILL);
                     let _ = child.wait().await;
                 }
-                Err(format!("{}: it was ended after {} s", self.program, patience.as_secs()))
+                Err(format!("{}: it was killed after {} s", self.program, patience.as_secs()))
             }
         }
     }
@@ -134,7 +134,7 @@ mod tests {
         assert!(run("/no/such/program").await.starts_with("/no/such/program: No such file"));
         let began = Instant::now();
         // The command's children are killed too.
-        assert_eq!(run("sh -c 'sleep 60 & wait'").await, "sh: it was ended after 0 s");
+        assert_eq!(run("sh -c 'sleep 60 & wait'").await, "sh: it was killed after 0 s");
         assert!(began.elapsed() < Duration::from_secs(5));
     }
 }

@@ -150,7 +150,7 @@ impl Display for Kept {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match &self.autoscale {
             Some(wish) => write!(f, "{wish}")?,
-            None => write!(f, "replicas do not come and go by load")?,
+            None => write!(f, "replica autoscaling is off")?,
         }
         if self.autoscale.is_some() && !self.running {
             write!(f, ". The cluster is not running: this takes effect at its next start")?;
@@ -253,9 +253,9 @@ fn check(names: &[String]) -> Result<(), AutoscaleError> {
     for (place, name) in names.iter().enumerate() {
         let why = match name {
             name if name.is_empty() || name.chars().any(char::is_control) => {
-                format!("\"{}\" is no name", name.escape_debug())
+                format!("\"{}\" is not a valid name", name.escape_debug())
             }
-            name if names[..place].contains(name) => format!("\"{name}\" is there twice"),
+            name if names[..place].contains(name) => format!("\"{name}\" is listed twice"),
             _ => continue,
         };
         return Err(AutoscaleError::Names { why });

@@ -170,21 +170,21 @@ impl Plan {
         // A replica cannot start without a writer.
         let seen = seen.and_then(|seen| match &seen.writer {
             Some(_) => Ok(seen),
-            None => Err("no engine writes the volume".to_owned()),
+            None => Err("the volume has no writer engine".to_owned()),
         });
         let seen = match seen {
             Ok(seen) => seen,
             Err(why) => {
                 (self.above, self.below) = (None, None);
                 let is_news = self.looked.take().is_some();
-                let why = format!("nothing is started or stopped for the time being: {why}");
+                let why = format!("autoscaling is suspended: {why}");
                 return is_news.then_some(Step { why, tasks: Vec::new() }).into_iter().collect();
             }
         };
         let mut steps = Vec::new();
         match self.looked.replace(now) {
             Some(last) => self.clock += now.saturating_sub(last),
-            None => steps.push(Step { why: "replicas come and go again".to_owned(), tasks: Vec::new() }),
+            None => steps.push(Step { why: "replica autoscaling has resumed".to_owned(), tasks: Vec::new() }),
         }
         for place in 0..self.own.len() {
             steps.extend(self.note(place, seen));
@@ -234,7 +234,7 @@ impl Plan {
                     return None;
                 }
                 own.state = State::Leaving { again: Duration::MAX };
-                let why = format!("{} is still there: stopping it once more", own.name);
+                let why = format!("{} is still running: stopping it again", own.name);
                 return Some(Step { why, tasks: vec![own.task(Action::Stop, place)] });
             }
             State::Leaving { .. } => own.state = State::Away { from: clock + own.pause() },
@@ -246,7 +246,7 @@ impl Plan {
                     own.state = State::Leaving { again: Duration::MAX };
                     let (since, pause) = (Since(Some(patience.as_secs())), own.pause().as_secs());
                     let why = format!(
-                        "{} answers no reads{since}: stopping it, not tried again for {pause} s",
+                        "{} is not serving reads{since}: stopping it, not tried again for {pause} s",
                         own.name
                     );
                     return Some(Step { why, tasks: vec![own.task(Action::Stop, place)] });

@@ -89,7 +89,7 @@ impl AutoscalePolicy {
     }
 }
 
-/// `1 to 4 replicas, each at 60 % of its processors at the most; more after 3 s, fewer after 5 min`.
+/// `1 to 4 replicas, each at 60 % CPU load at most; scale up after 3 s, scale down after 5 min`.
 impl Display for AutoscalePolicy {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let AutoscalePolicy { min, max, load_percent, up_after_s, down_after_s, .. } = self;
@@ -97,7 +97,7 @@ impl Display for AutoscalePolicy {
         let (up, down) = (time(up_after_s), time(down_after_s));
         write!(
             f,
-            "{min} to {max} replicas, each at {load_percent} % of its processors at the most; more after {up}, fewer after {down}"
+            "{min} to {max} replicas, each at {load_percent} % CPU load at most; scale up after {up}, scale down after {down}"
         )
     }
 }
@@ -115,7 +115,7 @@ mod tests {
         assert_eq!(AutoscalePolicy::read(dir.path()).expect("there"), Some(wish.clone()));
         assert_eq!(
             wish.to_string(),
-            "1 to 4 replicas, each at 60 % of its processors at the most; more after 3 s, fewer after 5 min"
+            "1 to 4 replicas, each at 60 % CPU load at most; scale up after 3 s, scale down after 5 min"
         );
         std::fs::write(dir.path().join(FILE), "{").expect("written");
         let error = AutoscalePolicy::read(dir.path()).expect_err("torn").to_string();

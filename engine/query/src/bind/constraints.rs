@@ -238,7 +238,9 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
     )?;
     if bound.has_subplan() {
         return Err(SqlError::unsupported("an index on a function whose body is not a single expression")
-            .hint("Write it as one SELECT, or with IF and RETURN alone; or index a generated column."));
+            .hint(
+                "Write the function as one SELECT, or with only IF and RETURN; or index a generated column.",
+            ));
     }
     let formula = IndexExpr::from_text(text, &table.name, &table.columns, view)?;
     if tree_of(&formula) != bound {

@@ -71,7 +71,7 @@ pub(super) fn rule(line: usize, fields: &[Field]) -> Result<Rule, String> {
                     Addresses::Network(Network::masked(text, &mask.text)?)
                 }
                 name => {
-                    return Err(format!("host names are not supported, and \"{name}\" is no IP address"));
+                    return Err(format!("host names are not supported, and \"{name}\" is not an IP address"));
                 }
             }
         }
@@ -208,7 +208,7 @@ host    replication     all             ::1/128                 scram-sha-256
             "line 2: invalid connection type \"hots\"",
             "line 4: end-of-line before role specification",
             "line 5: invalid IP mask \"trust\"",
-            "line 6: host names are not supported, and \"db.example.com\" is no IP address",
+            "line 6: host names are not supported, and \"db.example.com\" is not an IP address",
             "line 7: invalid authentication method \"krb5\"",
             "line 8: cert authentication is only supported on hostssl connections",
             "line 9: authentication method \"ldap\" is not supported; there are trust, reject, scram-sha-256, md5, password and \

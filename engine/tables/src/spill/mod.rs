@@ -36,17 +36,17 @@ static BYTES: LazyLock<IntCounter> = LazyLock::new(|| {
 });
 
 static FILES: LazyLock<IntCounter> = LazyLock::new(|| {
-    let help = "Temporary files that were made";
+    let help = "Temporary files created";
     register_int_counter!("sextant_sql_temp_files_total", help).expect("registered once")
 });
 
 static FILES_NOW: LazyLock<IntGauge> = LazyLock::new(|| {
-    let help = "Temporary files that there are";
+    let help = "Temporary files that currently exist";
     register_int_gauge!("sextant_sql_temp_files", help).expect("registered once")
 });
 
 static BYTES_NOW: LazyLock<IntGauge> = LazyLock::new(|| {
-    let help = "Bytes of the temporary files that there are";
+    let help = "Bytes in the temporary files that currently exist";
     register_int_gauge!("sextant_sql_temp_file_bytes", help).expect("registered once")
 });
 

@@ -24,7 +24,7 @@ pub enum TxnError {
     Dependencies,
     /// Waiting would close a cycle of transactions that wait for each other.
     #[error(
-        "deadlock detected: this transaction waits for one that waits for it; it was chosen as the victim"
+        "deadlock detected: this transaction and another are waiting for each other; this one was chosen as the victim"
     )]
     Deadlock,
     /// Another live row has the same key.

@@ -182,7 +182,7 @@ fn a_lost_replica_is_waited_for_and_then_replaced() {
     assert_eq!(world.run(130), 1);
     assert_eq!(world.run(60), 2);
     let told = world.told();
-    assert_eq!(told[0], "r1 answers no reads for 2 min: stopping it, not tried again for 10 s");
+    assert_eq!(told[0], "r1 is not serving reads for 2 min: stopping it, not tried again for 10 s");
     assert_eq!(told[1], "1 replica, below the minimum of 2: starting a second, r3");
 }
 
@@ -213,10 +213,10 @@ fn a_silent_metadata_group_changes_nothing() {
     assert_eq!(world.run(7200), 2);
     let told = world.told();
     assert_eq!(told.len(), 1, "{told:?}");
-    assert_eq!(told[0], "nothing is started or stopped for the time being: no leader");
+    assert_eq!(told[0], "autoscaling is suspended: no leader");
     world.is_silent = false;
     assert_eq!(world.run(290), 2, "what was not seen was not quiet");
-    assert_eq!(world.told(), ["replicas come and go again"]);
+    assert_eq!(world.told(), ["replica autoscaling has resumed"]);
     assert_eq!(world.run(30), 1);
 }
 
